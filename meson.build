@@ -80,6 +80,7 @@ if programs
   spdlog = dependency('spdlog', include_type: 'system')
   sqlite = dependency('sqlite3', include_type: 'system')
   tomlplusplus = dependency('tomlplusplus', include_type: 'system')
+  zlib = dependency('zlib', include_type: 'system')
   zstd = dependency('libzstd', include_type: 'system')
   cli11 = dependency('CLI11', include_type: 'system')
   # The loop and the disk thread free what the other has allocated, which the C library's allocator does slowly.

@@ -17,6 +17,9 @@ foreach unit, its : {
     install_dir: prefix / 'lib/systemd/system')
 endforeach
 
+if get_option('tools')
+  install_data('container/bin/starling-backup', install_dir: get_option('bindir'), install_mode: 'rwxr-xr-x')
+endif
 install_data('starling.sysusers', rename: 'starling.conf', install_dir: prefix / 'lib/sysusers.d')
 
 # All that `meson install` installs.

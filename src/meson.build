@@ -21,6 +21,7 @@ common = declare_dependency(sources: common_headers, compile_args: '-includesrc/
 
 # In the order of the arrows: a room sees only those above it here. tests/lint keeps it so.
 subdir('base')
+subdir('text')
 subdir('security')
 subdir('causal')
 subdir('ring')
@@ -52,7 +53,7 @@ protocols_lib = static_library('protocols', protocols_planted,
   objects: [request_protocols_sound.extract_all_objects(recursive: false),
     cluster_protocols_sound.extract_all_objects(recursive: false)],
   dependencies: [port, fmt])
-protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, redis, fmt])
+protocols = declare_dependency(link_with: [protocols_lib, receipts_lib], dependencies: [port, redis, fmt])
 
 subdir('node')
 subdir('gateway')
@@ -61,5 +62,4 @@ subdir('backup/core')
 subdir('sim')
 subdir('runtime')
 subdir('client')
-subdir('text')
 subdir('backup')

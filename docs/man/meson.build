@@ -14,3 +14,9 @@ foreach name, part : {'kvnode.1': ['--to', keys], 'kvnode.toml.5': ['--from', ke
     command: [page, name, part, '--extra', words, '--', kvnode],
     install: true, install_dir: get_option('mandir') / 'man' + name.substring(-1))
 endforeach
+if not get_option('tools')
+  subdir_done()
+endif
+pages += custom_target('starling-backup.1', output: 'starling-backup.1', capture: true,
+  command: [page, 'starling-backup.1', '--version', meson.project_version(), files('../../configs/container/bin/starling-backup')],
+  install: true, install_dir: get_option('mandir') / 'man1')

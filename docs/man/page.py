@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Generates a man page from a program's help.
 
-    page.py NAME.SECTION [--extra FILE] [--from HEADING] [--to HEADING] PROGRAM...
+    page.py NAME.SECTION [--extra FILE] [--from HEADING] [--to HEADING] [--version VERSION] PROGRAM...
 
 Runs PROGRAM... and its subcommands with --help and --version. --from and --to select part of the help by line
 prefix. --extra appends a file in the same format.
@@ -164,6 +164,7 @@ def main() -> None:
     parser.add_argument("--extra", type=pathlib.Path)
     parser.add_argument("--from", dest="begin", default="")
     parser.add_argument("--to", dest="end")
+    parser.add_argument("--version", help="for a program that does not tell it")
     parser.add_argument("program", nargs="+")
     asked = parser.parse_args()
     name, section = asked.page.rsplit(".", 1)
@@ -171,7 +172,7 @@ def main() -> None:
     begin = text.index("\n" + asked.begin) + 1 if asked.begin else 0
     end = text.index("\n" + asked.end) + 1 if asked.end else len(text)
     text = text[begin:end] + (asked.extra.read_text() if asked.extra else "")
-    version = said(asked.program, "--version").split()[-1]
+    version = asked.version or said(asked.program, "--version").split()[-1]
     print("\n".join(page(name, section, asked.program, Help(text), version)))
 
 

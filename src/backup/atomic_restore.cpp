@@ -3,11 +3,30 @@
 #include <memory>
 #include <utility>
 
+#include "atomic/receipts.hpp"
 #include "backup/saved_atomic.hpp"
 #include "starling/backup.hpp"
 
 namespace starling::backup {
 namespace {
+
+// A restored key gets a new version, which says nothing of the saved one. So a restore writes in a session of its own,
+// and numbers that write with a *mark*: a flag that no counting client reaches, some bits of the source cluster, and
+// the saved version. The key's receipts show the mark for as long as that write is the last.
+constexpr int version_bits = 53;
+
+std::uint64_t mark_of(const RestoreRule& rule, std::uint64_t saved_version) {
+  return rule.source == 0 ? 0 : std::uint64_t{1} << 63 | rule.source >> 1 << version_bits | saved_version;
+}
+
+/// Returns the saved version that a restore from the rule's source has written, unless the key was written since.
+std::optional<std::uint64_t> restored_version(const RestoreRule& rule, const api::AtomicItem& current) {
+  const auto receipts = atomic::decode_receipts(current.receipts).value_or(atomic::Receipts());
+  for (const atomic::Receipt& receipt : receipts.sessions.entries)
+    if (receipt.version == current.version && receipt.sequence >> version_bits == mark_of(rule, 0) >> version_bits)
+      return receipt.sequence - mark_of(rule, 0);
+  return std::nullopt;
+}
 
 struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
   AtomicRestore(const Environment& job, RestoreRule how, api::AtomicItem item,
@@ -29,14 +48,14 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
                     });
   }
 
-  void remove() {
+  void remove(std::optional<std::uint64_t> if_version = {}) {
     if (rule.dry_run) return finish(Fate::removed);
     api::Backup(environment.client, 0)
-        .remove_atomic(saved, environment.write_options().timeout,
-                       [self = shared_from_this()](const api::Result<api::AtomicWritten>& removed) {
-                         if (!removed) return self->done(removed.error());
-                         self->finish(removed->applied ? Fate::removed : Fate::none);
-                       });
+        .remove_atomic_if(saved, {.if_version = if_version, .timeout = environment.write_options().timeout},
+                          [self = shared_from_this()](const api::Result<api::AtomicWritten>& removed) {
+                            if (!removed) return self->done(removed.error());
+                            self->finish(removed->applied ? Fate::removed : Fate::none);
+                          });
   }
 
   bool has_saved_deadline(const api::AtomicWritten& current) const {
@@ -60,24 +79,60 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
       if (rule.overwrites()) return put(saved, {}, Fate::changed);
       return put(saved, {.if_version = current.version}, Fate::changed);
     }
+    if (!rule.updates_restored || (equal && !older)) return keep(current, equal);
+    inspect([current, equal](AtomicRestore& self, const api::AtomicItem& now) {
+      if (now.version != current.version) return self.start();
+      if (restored_version(self.rule, now).value_or(UINT64_MAX) >= self.saved.version) return self.keep(current, equal);
+      self.put(self.saved, {.if_version = current.version}, self.expired ? Fate::removed : Fate::changed);
+    });
+  }
+
+  /// Removes the key if it is as a restore of `saved` has left it.
+  void remove_restored() {
+    inspect([](AtomicRestore& self, const api::AtomicItem& now) {
+      if (!now.found()) return self.done(Fate::none);
+      // A fork has inherited the saved version itself.
+      const bool is_inherited = now.version == self.saved.version && now.value == self.saved.value;
+      const auto restored = restored_version(self.rule, now);
+      if (is_inherited || restored == self.saved.version) return self.remove(now.version);
+      self.done(!restored && now.value == self.saved.value ? Fate::outlives : Fate::none);
+    });
+  }
+
+  /// Reads the key with its receipts.
+  void inspect(std::function<void(AtomicRestore&, const api::AtomicItem&)> then) {
+    if (++attempts > attempts_max) return give_up();
+    api::Backup(environment.client, 0)
+        .inspect_atomic(saved, environment.write_options().timeout,
+                        [self = shared_from_this(), then](const api::Result<api::AtomicItem>& now) {
+                          now ? then(*self, *now) : self->done(now.error());
+                        });
+  }
+
+  /// Leaves the key's value, and raises its version above the saved one.
+  void keep(const api::AtomicWritten& current, bool equal) {
     const Fate fate = equal ? Fate::unchanged : Fate::kept;
-    if (!older) return finish(fate);
+    if (current.version >= saved.version) return finish(fate);
     api::AtomicItem raised{{current.value, saved.version + 1, {}, current.type}, saved.key, saved.bucket};
-    if (same) raised.receipts = saved.receipts;
+    if (current.value == saved.value && current.type == saved.type) raised.receipts = saved.receipts;
     put(raised, {.if_version = current.version, .keep_ttl = true}, fate);
   }
 
   void put(const api::AtomicItem& item, api::AtomicOptions options, Fate fate) {
     if (rule.dry_run) return finish(fate);
-    if (++attempts > attempts_max)
-      return done(api::Error{
-          api::ErrorCode::overloaded, {}, "atomic key " + quote_key(saved.key) + " keeps changing: pause its writers"});
+    if (++attempts > attempts_max) return give_up();
     options.timeout = environment.write_options().timeout;
     api::Backup(environment.client, 0)
+        .numbered(options.keep_ttl ? 0 : mark_of(rule, item.version))  // keep() writes the cluster's own value
         .put_atomic(item, options, [self = shared_from_this(), fate](const api::Result<api::AtomicWritten>& written) {
           if (!written) return self->fail(written.error());
           written->applied ? self->finish(fate) : self->apply(*written);
         });
+  }
+
+  void give_up() const {
+    done(api::Error{
+        api::ErrorCode::overloaded, {}, "atomic key " + quote_key(saved.key) + " keeps changing: pause its writers"});
   }
 
   void fail(api::Error error) {
@@ -109,6 +164,11 @@ void restore_atomic(const Environment& environment, RestoreRule rule, api::Atomi
   saved.expires_ms = rule.deadline(saved.expires_ms);
   std::make_shared<AtomicRestore>(environment, rule, std::move(saved), std::move(done), std::move(receipts_refused))
       ->start();
+}
+
+void restore_atomic_deletion(const Environment& environment, RestoreRule rule, api::AtomicItem older,
+                             std::function<void(api::Result<Fate>)> done) {
+  std::make_shared<AtomicRestore>(environment, rule, std::move(older), std::move(done), nullptr)->remove_restored();
 }
 
 }  // namespace starling::backup

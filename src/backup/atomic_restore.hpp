@@ -17,4 +17,9 @@ namespace starling::backup {
 void restore_atomic(const Environment& environment, RestoreRule rule, api::AtomicItem saved,
                     std::function<void(api::Result<Fate>)> done, std::function<void()> receipts_refused = {});
 
+/// Applies a delete that an incremental backup has found. `older` is the key in an older backup of the chain. Removes
+/// the key only if nobody has written it since it was restored from there.
+void restore_atomic_deletion(const Environment& environment, RestoreRule rule, api::AtomicItem older,
+                             std::function<void(api::Result<Fate>)> done);
+
 }  // namespace starling::backup

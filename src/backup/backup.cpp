@@ -55,16 +55,31 @@ Outcome<File> lock_directory(const std::string& directory) {
   return file;
 }
 
+/// Reads all data files of a chain, and returns the first whose checksums are wrong.
+std::optional<std::filesystem::path> find_damaged_file(const Chain& chain, const Observer& observer) {
+  for (const auto& [directory, metadata] : chain) {
+    for (std::uint32_t number = 0; number <= metadata.partitions && !observer.cancelled(); ++number) {
+      const std::uint32_t partition = number < metadata.partitions ? number : atomic_file;
+      auto path = partition_path(directory, partition);
+      const auto expected = metadata.checksums.find(path.filename());
+      if (expected == metadata.checksums.end()) continue;
+      if (expected->second != last_checksum(path) || !is_undamaged(directory, metadata, partition)) return path;
+    }
+  }
+  return std::nullopt;
+}
+
 /// Returns the chain that an incremental backup of this cluster continues.
-Outcome<Chain> load_base(const std::filesystem::path& directory, const api::RingInfo& ring, const FileKeys& keys) {
+Outcome<Chain> load_base(const std::filesystem::path& directory, const api::RingInfo& ring, const FileKeys& keys,
+                         const Observer& observer) {
   auto chain = load_chain(directory, keys);
   if (!chain) return chain;
-  const auto refuse = [&](const std::string& fault) {
-    return usage_error(fmt::format("{} {}, so nothing was saved: name another backup, or omit --incremental",
-                                   directory.string(), fault));
+  const auto refuse = [&](const std::string& fault, decltype(usage_error)* failure = usage_error) {
+    return failure(fmt::format("{} {}, so nothing was saved: name another backup, or omit --incremental",
+                               directory.string(), fault));
   };
   const Metadata& base = chain->front().metadata;
-  const auto& [root, full] = chain->back();
+  const Metadata& full = chain->back().metadata;
   if (!base.finished()) return refuse("is unfinished");
   if (base.cluster != ring.cluster_id || base.partitions != ring.assignment.size())
     return refuse(
@@ -74,10 +89,8 @@ Outcome<Chain> load_base(const std::filesystem::path& directory, const api::Ring
   if (base.checksums.empty()) return refuse("was taken before release 0.5.0 and has no index");
   // Its atomic keys may be older than its index says.
   if (full.may_lack_writes() && full.r <= full.replicas / 2) return refuse("was read from a minority of the replicas");
-  const auto atomic = partition_path(root, atomic_file);
-  if (const auto sum = full.checksums.find(atomic.filename());
-      sum != full.checksums.end() && sum->second != last_checksum(atomic))
-    return refuse(fmt::format("needs {}, which is missing or damaged", atomic.string()));
+  if (const auto damaged = find_damaged_file(*chain, observer))
+    return refuse(fmt::format("needs {}, which is missing or damaged", damaged->string()), local_error);
   return chain;
 }
 
@@ -194,7 +207,7 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (!ring) return cluster_error(ring.error());
   if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
   if (options.base && options.base->empty()) return usage_error("--incremental needs the directory of a backup");
-  auto base = options.base ? load_base(*options.base, *ring, options.keys) : Chain();
+  auto base = options.base ? load_base(*options.base, *ring, options.keys, observer) : Chain();
   if (!base) return std::unexpected(base.error());
   const auto lock = lock_directory(directory);
   if (!lock) return std::unexpected(lock.error());

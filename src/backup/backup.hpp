@@ -35,6 +35,7 @@ struct RestoreOptions : Selection {
 /// Counts the keys and items of a restore by their Fate. A key that failed is in no count.
 struct RestoreCounts {
   std::uint64_t created{}, changed{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
+  std::uint64_t atomic_outliving{};
   std::uint64_t restored() const { return created + changed; }
   friend bool operator==(const RestoreCounts&, const RestoreCounts&) = default;
 };

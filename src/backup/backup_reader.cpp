@@ -84,18 +84,35 @@ bool BackupReader::is_current(BytesView key, std::size_t depth) {
   const Token token = ring::token_of(key);
   const auto partition = static_cast<std::uint32_t>(client::partition_of(token, chain_.front().metadata.partitions));
   // With a damaged index no older record counts, because its key may have been deleted.
-  if (std::exchange(indexed_, partition) != partition)
-    index_ = open_index(chain_, partition, std::bind_front(&BackupReader::report, this));
+  if (std::exchange(indexed_, partition) != partition) {
+    index_damaged_ = false;
+    index_ = open_index(chain_, partition, [this](const Failure& damage) {
+      index_damaged_ = true;
+      report(damage);
+    });
+  }
   return index_.seek(token).index.is_current(key, depth);
+}
+
+bool BackupReader::is_deleted(BytesView key, bool atomic) {
+  const Token token = ring::token_of(key);
+  // A deleted atomic key keeps its row for a minute, so only the lack of a newer record shows the delete.
+  const bool is_gone = atomic ? !damaged() && !changed_atomic_.contains(token.value)
+                              : index_.seek(token).index.within({token, token}).empty();
+  return is_gone && !index_damaged_ && std::ranges::all_of(chain_, [](const ChainLink& link) {
+           return link.metadata.finished() && !link.metadata.may_lack_writes();
+         });
 }
 
 bool BackupReader::visit_atomic(const Record& record, std::size_t depth) {
   has_compressed_ = has_compressed_ || has_compressed_value(record, true);
   auto item = atomic_in(record);
   if (!item) report(local_error(fmt::format("atomic key {} is unreadable", quote_key(record.key))).error());
-  if (!item || !selection_.contains(item->bucket, item->key) ||
-      !is_current(ring::join_atomic_names(item->bucket, item->key), depth))
-    return true;
+  if (!item || !selection_.contains(item->bucket, item->key)) return true;
+  const Bytes key = ring::join_atomic_names(item->bucket, item->key);
+  if (!is_current(key, depth))
+    return !visitor_.deleted_atomic || !is_deleted(key, true) || visitor_.deleted_atomic(*std::move(item));
+  if (visitor_.deleted_atomic && chain_[depth].metadata.base) changed_atomic_.insert(ring::token_of(key).value);
   ++counts_.atomic;
   return !visitor_.atomic || visitor_.atomic(*std::move(item));
 }
@@ -126,7 +143,12 @@ void BackupReader::report(const Failure& damage) {
 
 bool BackupReader::visit_plain(const Record& record, std::size_t depth) {
   const auto [bucket, key, collection] = client_names(record.key);
-  if (!selection_.contains(bucket, key, collection) || !is_current(record.key, depth)) return true;
+  if (!selection_.contains(bucket, key, collection)) return true;
+  if (!is_current(record.key, depth)) {
+    if (!visitor_.deleted_plain || record.values == 0 || !is_deleted(record.key, false)) return true;
+    auto state = decode_state(record.states);
+    return !state || visitor_.deleted_plain({record.key, *std::move(state), {}});
+  }
   ++(record.values == 0 ? counts_.deleted : collection.empty() ? counts_.keys : counts_.items);
   auto saved = catalog_.resolve(record);
   if (saved) {

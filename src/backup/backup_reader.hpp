@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <unordered_set>
 
 #include "backup/chain.hpp"
 #include "backup/core/catalog.hpp"
@@ -17,6 +18,9 @@ class BackupReader {
   struct Visitor {
     std::function<bool(SavedKey)> plain;  ///< also takes the items
     std::function<bool(api::AtomicItem)> atomic;
+    /// These take the older records of the keys that a later backup of the chain has found deleted.
+    std::function<bool(SavedKey)> deleted_plain;
+    std::function<bool(api::AtomicItem)> deleted_atomic;
   };
 
   BackupReader(Chain chain, Observer& observer, Selection selection = {}, Visitor visitor = {});
@@ -44,6 +48,8 @@ class BackupReader {
  private:
   /// Returns whether a key's record at this depth of the chain counts.
   bool is_current(BytesView key, std::size_t depth);
+  /// Returns whether the chain proves that a key is gone whose record is not current.
+  bool is_deleted(BytesView key, bool atomic);
   void read_file(std::size_t depth, std::uint32_t partition);
   bool visit_plain(const Record& record, std::size_t depth);
   bool visit_atomic(const Record& record, std::size_t depth);
@@ -58,6 +64,8 @@ class BackupReader {
   Visitor visitor_;
   IndexCursor index_{RowIndex()};
   std::optional<std::uint32_t> indexed_;  ///< the partition of `index_`
+  bool index_damaged_{};
+  std::unordered_set<std::uint64_t> changed_atomic_;  ///< the tokens of the current records in incremental backups
   Catalog catalog_;
   Counts counts_;
   std::uint64_t faults_{};

@@ -98,7 +98,7 @@ Outcome<std::string> ExportReader::take(std::uint64_t bytes) {
 }
 
 Outcome<> decrypt_export(const std::string& path, const FileKeys& keys, File* output) {
-  auto input = text::LineReader::open(path);
+  auto input = text::LineReader::open(path, text::LineReader::Gzip::decompress);
   if (!input) return usage_error(input.error());
   for (ExportReader lines(path, *std::move(input), keys, output != nullptr);;) {
     const auto line = lines.next();

@@ -10,6 +10,7 @@
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
 #include "redis/value_json.hpp"
+#include "ring/bucket_defaults.hpp"
 
 namespace starling::backup {
 namespace {
@@ -82,7 +83,7 @@ Read<std::vector<std::string>> array_of(const Json& json, std::string_view name)
 Read<void> only(const Json& json, std::initializer_list<std::string_view> names) {
   for (const auto& field : json.items())
     if (std::ranges::find(names, field.key()) == names.end())
-      return wrong(fmt::format("has a field '{}', which no export has", field.key()));
+      return wrong(fmt::format("has a field '{}', which no record has", field.key()));
   return {};
 }
 
@@ -129,17 +130,35 @@ Read<std::vector<std::uint64_t>> sizes_of(const Json& json) {
   return sizes;
 }
 
-/// Adds deadlines and the version to a key that has its values.
-Read<ExportLine> with_deadlines_and_version(ExportedKey key, const Json& json) {
-  if (const auto deadlines = json.find("expires_ms"); deadlines != json.end()) {
-    if (!deadlines->is_array() || deadlines->size() != key.values.size() + key.large.size())
-      return wrong("needs one deadline per value");
-    for (const Json& deadline : *deadlines) {
-      if (!deadline.is_null() && !deadline.is_number_unsigned())
-        return wrong("has a deadline that is neither null nor milliseconds since 1970");
-      key.expires_ms.push_back(deadline.is_null() ? 0 : deadline.get<std::uint64_t>());
-    }
+/// Returns the numbers in a field with one time per value, in which null stands for 0. `unit` is for the error.
+Read<std::vector<std::uint64_t>> times_of(const Json& json, const char* name, std::size_t count,
+                                          std::string_view unit) {
+  std::vector<std::uint64_t> times;
+  if (!json.contains(name)) return times;
+  if (!json[name].is_array() || json[name].size() != count)
+    return wrong(fmt::format("needs one deadline per value, in an array '{}'", name));
+  for (const Json& time : json[name]) {
+    if (!time.is_null() && !time.is_number_unsigned())
+      return wrong(fmt::format("has a deadline that is neither null nor {}", unit));
+    times.push_back(time.is_null() ? 0 : time.get<std::uint64_t>());
   }
+  return times;
+}
+
+/// Adds deadlines and the version to a key that has its values.
+Read<ExportLine> with_deadlines_and_version(ExportedKey key, Json& json) {
+  const std::size_t count = key.values.size() + key.large.size();
+  // The result of a read has both, and `ttls_ms` is the exact one.
+  if (json.contains("ttl_ms") && !json.contains("ttls_ms"))
+    json.emplace("ttls_ms", Json::array_t(count, json["ttl_ms"]));
+  auto deadlines = times_of(json, "expires_ms", count, "milliseconds since 1970");
+  auto ttls = times_of(json, "ttls_ms", count, "a whole number of milliseconds");
+  if (!deadlines || !ttls) return std::unexpected(deadlines ? ttls.error() : deadlines.error());
+  if (!deadlines->empty() && !ttls->empty()) return wrong("has both a time to live and 'expires_ms'");
+  if (std::ranges::any_of(*ttls, [](std::uint64_t ttl) { return ttl > ring::ttl_ms_max; }))
+    return wrong(fmt::format("has a time to live above {} ms", ring::ttl_ms_max));
+  key.expires_ms = *std::move(deadlines);
+  key.ttls_ms = *std::move(ttls);
   key.atomic_version = number_of(json, "atomic_version");
   if (json.contains("atomic_version") &&
       (key.atomic_version == 0 || key.values.size() != 1 || !key.large.empty() || !key.content_types.empty()))
@@ -159,14 +178,22 @@ Read<std::vector<std::string>> collection_of(const Json& json, ValueType& type) 
   return std::vector{*std::move(stored)};
 }
 
-Read<ExportLine> read_key(const Json& json) {
+Read<ExportLine> read_key(Json json) {
+  if (json.contains("items") && !json.contains("key"))
+    return wrong("has its records in 'items': take them out with jq -c '.items[]'");
   if (!json.contains("key")) return wrong("has no 'key'");
-  if (Read<void> known = only(json, {"bucket", "collection", "key", "values", "large", "content_types", "expires_ms",
-                                     "atomic_version", "redis_type"});
+  if (Read<void> known = only(json, {"bucket", "collection", "key", "value", "values", "large", "content_types",
+                                     "expires_ms", "ttl_ms", "ttls_ms", "context", "atomic_version", "redis_type"});
       !known)
     return std::unexpected(known.error());
-  if (!json.contains("values")) return wrong("has no 'values'");
+  // A table that is saved as JSON has null for an empty cell.
+  for (auto field = json.begin(); field != json.end();)
+    field = field->is_null() && field.key() != "key" ? json.erase(field) : std::next(field);
+  if (json.contains("value") && json.contains("values")) return wrong("has both 'value' and 'values'");
+  if (json.contains("value")) json.emplace("values", Json::array({std::move(json["value"])}));
+  if (!json.contains("values")) return wrong("has no 'value' or 'values'");
   ExportedKey exported;
+  exported.has_context = json.contains("context");
   if (json.contains("bucket")) {
     auto bucket = bytes_of(json["bucket"], "bucket");
     if (!bucket) return std::unexpected(std::move(bucket).error());
@@ -286,17 +313,21 @@ std::expected<ExportLine, std::string> read_export_line(std::string_view text) {
   } catch (const Json::out_of_range&) {
     return wrong("has a number that is too large");
   }
+  if (json.contains("key")) return read_key(std::move(json));
   if (json.contains(header_field)) return read_header(json);
-  if (json.contains(checkpoint_field)) return read_checkpoint(json[checkpoint_field]);
-  if (json.contains(piece_field)) return read_piece(json[piece_field]);
-  if (json.contains(trailer_field)) return ExportTrailer{number_of(json[trailer_field], "keys")};
-  return read_key(json);
+  const auto has_only = [&](std::string_view field) { return json.size() == 1 && json.contains(field); };
+  if (has_only(checkpoint_field)) return read_checkpoint(json[checkpoint_field]);
+  if (has_only(piece_field)) return read_piece(json[piece_field]);
+  if (has_only(trailer_field) && json[trailer_field].contains("keys"))
+    return ExportTrailer{number_of(json[trailer_field], "keys")};
+  return read_key(std::move(json));
 }
 
 namespace {
 
 bool begins_with(std::string_view text, std::string_view name) {
-  return text.substr(std::min<std::size_t>(2, text.size())).starts_with(name);
+  text.remove_prefix(std::min<std::size_t>(2, text.size()));
+  return text.starts_with(name) && text.substr(name.size()).starts_with('"');
 }
 
 }  // namespace

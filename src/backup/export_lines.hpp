@@ -32,6 +32,9 @@ struct ExportedKey {
   std::uint64_t atomic_version{};            ///< not 0: an atomic key, with one value
   ValueType type{};                          ///< of that value, which is in its stored form
   std::string collection{};                  ///< not empty: an item, whose sort key is `key`
+  // Only in the records of /v1/batch/put, which an import also takes.
+  std::vector<std::uint64_t> ttls_ms{};  ///< in place of `expires_ms`; 0: never
+  bool has_context{};
 
   std::string_view content_type(std::size_t index) const {
     return index < content_types.size() ? content_types[index] : std::string_view();
@@ -69,6 +72,12 @@ std::string line_of(const ExportedKey& key);
 std::string line_of(const ExportedPiece& piece);
 std::string line_of(const ExportCheckpoint& checkpoint);
 std::string line_of(const ExportTrailer& trailer);
+
+/// Shows what an import takes, for the end of a refusal.
+inline constexpr std::string_view expected_record_form =
+    R"(a record is one JSON object, on a line or in an array: {"key":"ann","value":"milk"} or )"
+    R"({"key":"ann","values":["milk","tea"]}, optionally with "bucket", "collection", "content_types", and )"
+    R"("ttl_ms" or "expires_ms")";
 
 /// Parses a line without its line end. An error continues the phrase "line 7 ".
 std::expected<ExportLine, std::string> read_export_line(std::string_view text);

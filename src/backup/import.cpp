@@ -9,7 +9,7 @@
 #include "backup/collections.hpp"
 #include "backup/core/records.hpp"
 #include "backup/core/steps.hpp"
-#include "backup/export_file.hpp"
+#include "backup/import_input.hpp"
 #include "backup/key_import.hpp"
 #include "starling/buckets.hpp"
 
@@ -36,6 +36,8 @@ class Import {
     abandon_large();
     report_failures();
     if (!read) observer_.skipped(read.error());
+    if (has_invalid_) observer_.note(expected_record_form);
+    if (has_context_) observer_.note("the records' contexts were not used: --existing decides what is replaced");
     if (stopped()) {
       const std::size_t next = counts_.failed.count > 0 ? counts_.failed.first : line_ + 1;
       observer_.skipped(
@@ -46,6 +48,8 @@ class Import {
     if (unselected_ > 0)
       observer_.note(count_keys(unselected_) + " of other buckets left out: --bucket selects among those of the file");
     if (reported_ > reported_max) observer_.note(fmt::format("and {} more failed", reported_ - reported_max));
+    if (read && !stopped()) report_nothing_imported();
+    counts_.unit = records_.unit();
     return counts_;
   }
 
@@ -54,7 +58,7 @@ class Import {
 
   Outcome<> read_lines() {
     while (!stopped()) {
-      const auto line = lines_.next();
+      const auto line = records_.next();
       if (!line) return stopped() ? Outcome<>() : std::unexpected(line.error());
       if (!*line) return line_ > 0 ? Outcome<>() : usage_error("there is nothing to import: the text is empty");
       line_ = (*line)->number;
@@ -73,9 +77,13 @@ class Import {
     if (line.find_first_not_of(" \t") == line.npos) return {};
     if (line_ < options_.from_line && !is_marker(line)) {
       keys_ += is_piece(line) ? 0 : 1;
+      takes_pieces_ = true;
       return {};
     }
     auto parsed = read_export_line(line);
+    if (line_ < options_.from_line && (!parsed || std::holds_alternative<ExportedKey>(*parsed))) return {};
+    if (parsed && std::holds_alternative<ExportedPiece>(*parsed) && !takes_pieces_)
+      parsed = std::unexpected("is a piece of a large value, but follows no key that has one");
     if (parsed) {
       recognised_ = true;
       if (const auto* item = std::get_if<ExportedKey>(&*parsed))
@@ -83,8 +91,9 @@ class Import {
       std::visit([this](auto& content) { take(content); }, *parsed);
       return {};
     }
-    std::string message = fmt::format("line {} {}", line_, parsed.error());
-    if (!recognised_) return usage_error(std::move(message));
+    std::string message = fmt::format("{} {} {}", records_.unit(), line_, parsed.error());
+    if (!recognised_) return usage_error(fmt::format("{}\n{}", message, expected_record_form));
+    has_invalid_ = takes_pieces_ = true;
     report(local_error(std::move(message)).error());
     abandon_large();  // the line may have been one of its pieces
     return {};
@@ -97,8 +106,8 @@ class Import {
     const auto reason = why_no_collections(environment_, item.bucket).value_or(std::nullopt);
     if (!reason) return {};
     refused_ = true;
-    return usage_error(fmt::format("stopped at line {}, because the cluster cannot hold collection {}: {}", line_,
-                                   quote_key(item.collection), *reason));
+    return usage_error(fmt::format("stopped at {} {}, because the cluster cannot hold collection {}: {}",
+                                   records_.unit(), line_, quote_key(item.collection), *reason));
   }
 
   void take(const ExportHeader&) {
@@ -109,6 +118,9 @@ class Import {
   void take(ExportedKey& item) {
     ++keys_;
     abandon_large();
+    takes_pieces_ = !item.large.empty();
+    has_context_ |= item.has_context;
+    for (const std::uint64_t ttl : item.ttls_ms) item.expires_ms.push_back(ttl == 0 ? 0 : environment_.now_ms() + ttl);
     if (!selects(options_.buckets, item.bucket)) {
       ++unselected_;
       return;
@@ -191,7 +203,7 @@ class Import {
     }
     api::Error error = result.error();
     if (is_transient(error)) outage_ = true;  // the client has retried it for outage_timeout
-    error.message = fmt::format("line {}, key {}: {}", line, quote_key(key), error.message);
+    error.message = fmt::format("{} {}, key {}: {}", records_.unit(), line, quote_key(key), error.message);
     failures_.push_back(cluster_error(std::move(error)).error());
     counts_.failed.add(line);
   }
@@ -206,6 +218,18 @@ class Import {
     if (++reported_ <= reported_max) observer_.skipped(failure);
   }
 
+  /// Reports an input that has keys, none of which is in the cluster now.
+  void report_nothing_imported() {
+    if (counts_.written.count + counts_.unchanged.count + counts_.skipped.count + reported_ > 0) return;
+    const std::string why = counts_.expired.count > 0 ? "all keys have expired"
+                            : unselected_ > 0         ? "no key is in the selected buckets"
+                            : options_.from_line > line_ + 1
+                                ? fmt::format("the input ends at {} {}", records_.unit(), line_)
+                            : !recognised_ && options_.from_line <= 1 ? "the text is empty"
+                                                                      : "";
+    if (!why.empty()) observer_.skipped(local_error("nothing was imported: " + why).error());
+  }
+
   void report_truncated(std::size_t last_line) {
     const std::string message = fmt::format(
         "after line {} the end of the export is missing: the file is truncated, or the export was "
@@ -218,8 +242,12 @@ class Import {
   Observer& observer_;
   const ImportOptions& options_;
   ExportReader lines_;
+  ImportInput records_{lines_};
   std::size_t line_{};  ///< the number of the last line read
   bool recognised_{};   ///< some line was valid
+  bool has_invalid_{};
+  bool has_context_{};
+  bool takes_pieces_{};  ///< the last key has large values, or was not read
   bool awaits_trailer_{};
   bool met_item_{};
   bool refused_{};        ///< the cluster cannot hold that item
@@ -242,7 +270,7 @@ class Import {
 }  // namespace
 
 Outcome<ImportCounts> import_keys(const Environment& environment, const ImportOptions& options) {
-  auto lines = text::LineReader::open(options.file.empty() ? "-" : options.file);
+  auto lines = text::LineReader::open(options.file.empty() ? "-" : options.file, text::LineReader::Gzip::decompress);
   if (!lines) return usage_error(lines.error());
   return Import(environment, options, *std::move(lines)).run();
 }

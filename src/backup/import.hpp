@@ -31,10 +31,11 @@ struct ImportCounts {
   Lines incomplete;  ///< skipped keys that have some of the imported siblings and nothing else
   Lines expired;
   Lines failed;
+  std::string_view unit;  ///< what `first` counts: "line", or "element" of an array
 };
 
 /// Writes the keys of an export, except values that are already there. Reports failed lines to the observer, and
-/// fails only if the input is no export.
+/// also an input of which no key was written or already there. Fails only if the first record is invalid.
 Outcome<ImportCounts> import_keys(const Environment& environment, const ImportOptions& options);
 
 }  // namespace starling::backup

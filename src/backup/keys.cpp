@@ -6,8 +6,7 @@
 #include <sstream>
 
 #include "backup/private_file.hpp"
-#include "security/file.hpp"
-#include "text/text_encoding.hpp"
+#include "security/secret.hpp"
 
 namespace starling::backup {
 namespace {
@@ -15,25 +14,15 @@ namespace {
 using security::private_key_prefix;
 using security::public_key_prefix;
 
-Outcome<std::string> read_key_text(const std::string& path) {
-  if (path.empty()) return usage_error("the name of a key file is empty: name one of 'kvcli backup keygen'");
-  const auto bytes = security::read_small_file(path);
-  if (!bytes) return usage_error(fmt::format("key file {} {}", path, bytes.error().message));
-  const auto detected = text::detect_encoding(std::string_view(*bytes).substr(0, 4));
-  if (!detected) return usage_error(fmt::format("{}: {}", path, detected.error()));
-  std::string content = bytes->substr(detected->mark_bytes);
-  if (detected->encoding == text::Encoding::bytes) return content;
-  return text::from_utf16(content, detected->encoding).value_or("");
-}
-
 /// Adds the keys of one source. No error quotes its text, which may be secret.
 Outcome<> add_file_keys(const std::string& source, std::string_view prefix, std::set<Bytes>& keys) {
-  const bool literal = source.contains(public_key_prefix) || source.contains(private_key_prefix);
-  const auto content = literal ? Outcome<std::string>(source) : read_key_text(source);
-  if (!content) return std::unexpected(content.error());
+  if (source.empty()) return usage_error("the name of a key file is empty: name one of 'kvcli backup keygen'");
   const auto refuse = [&](std::string_view fault) {
-    return usage_error(fmt::format("{} {}", literal ? "the given key text" : source, fault));
+    return usage_error(fmt::format("key file {} {}", security::source_name(source), fault));
   };
+  const auto content = security::read_secret(source);
+  if (!content) return refuse(content.error().message);
+  if (content->contains('\0')) return refuse("is binary, or UTF-16 without a byte-order mark: save it as UTF-8");
   bool found = false;
   std::istringstream words(*content);
   for (std::string word; words >> word;) {
@@ -52,6 +41,8 @@ Outcome<> add_file_keys(const std::string& source, std::string_view prefix, std:
       return refuse("has text that is neither a key of 'kvcli backup keygen' nor a # comment");
     }
   }
+  if (!found && content->contains(prefix))
+    return refuse("has its key only in a # comment: remove the #, or restore the line breaks");
   return found ? Outcome<>() : refuse("has no key: create one with 'kvcli backup keygen'");
 }
 

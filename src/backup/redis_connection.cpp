@@ -13,7 +13,7 @@
 #include "redis/dump.hpp"
 #include "redis/resp.hpp"
 #include "redis/words.hpp"
-#include "security/file.hpp"
+#include "security/secret.hpp"
 
 namespace starling::backup {
 namespace {
@@ -25,12 +25,12 @@ constexpr std::string_view not_redis = "its reply is not that of a Redis server:
 Result<security::TlsContext> tls_context_of(const RedisSource& source) {
   std::vector<std::string> texts;
   for (const std::string& path : {source.ca_file, source.certificate_file, source.key_file}) {
-    const auto text = path.empty() ? Result<std::string>() : security::read_small_file(path);
-    if (!text) return fail(ErrorCode::invalid, path + ": " + text.error().message);
+    const auto text = path.empty() ? Result<std::string>() : security::read_secret(path);
+    if (!text) return fail(ErrorCode::invalid, security::source_name(path) + ": " + text.error().message);
     texts.push_back(*text);
   }
   if (!source.ca_file.empty() && !texts[0].contains("BEGIN CERTIFICATE"))
-    return fail(ErrorCode::invalid, source.ca_file + " holds no PEM certificate");
+    return fail(ErrorCode::invalid, security::source_name(source.ca_file) + " holds no PEM certificate");
   security::Login trust;
   trust.ca = texts[0];
   if (source.certificate_file.empty()) return security::TlsContext::for_client(trust);

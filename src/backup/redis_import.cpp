@@ -5,8 +5,10 @@
 #include <atomic>
 #include <cinttypes>
 #include <cstdio>
+#include <map>
 #include <mutex>
 #include <set>
+#include <span>
 #include <sstream>
 
 #include "backup/atomic_restore.hpp"
@@ -24,7 +26,18 @@ bool is_hyperloglog(BytesView value) {
   return value.size() > 16 && value.starts_with("HYLL") && (value[4] == 0 || value[4] == 1);
 }
 
-/// Lists each database with SCAN, reads a page's keys in one pipeline, and feeds them to the bulk writer.
+/// Returns the value of a field in the reply to INFO, or an empty text.
+std::string_view info_field(const RedisReply& info, std::string_view name) {
+  const std::string label = fmt::format("\n{}:", name);
+  const std::size_t at = info.text.find(label);
+  const std::string_view rest = at == std::string::npos ? "" : std::string_view(info.text).substr(at + label.size());
+  return rest.substr(0, rest.find_first_of("\r\n"));
+}
+
+/// Lists each database with SCAN, reads the keys in pipelines, and feeds them to the bulk writer.
+///
+/// Redis holds a pipeline's replies in memory, which counts against `maxmemory` and can make it evict keys. So the size
+/// of each key is asked first, and a pipeline is bounded in bytes.
 class RedisImport {
  public:
   RedisImport(const Environment& environment, const RedisImportOptions& options)
@@ -56,6 +69,8 @@ class RedisImport {
   static constexpr std::uint64_t deadline_tolerance_ms = 1000;
   static constexpr std::string_view page_keys = "200";
   static constexpr std::int64_t ttl_of_absent_key = -2;
+  static constexpr std::int64_t pipeline_bytes_max = 256 * 1024;
+  static constexpr std::int64_t value_bytes_max = 1 << 20;  ///< of an atomic key
 
   bool stopped() const { return cluster_failed_ || observer_.cancelled(); }
 
@@ -75,6 +90,8 @@ class RedisImport {
       return usage_error(
           "the source is a node of a Redis Cluster and has only some of its keys, so nothing was copied: run this "
           "command with --cluster-node for each primary");
+    if (!info.refused()) evicted_before_ = info_field(info, "evicted_keys");
+    if (auto sound = check_source(info); !sound) return sound;
     std::istringstream lines(info.text);
     for (std::string line; std::getline(lines, line);) {
       std::int64_t database{}, size{};
@@ -84,6 +101,21 @@ class RedisImport {
       total_ += static_cast<double>(size);
     }
     if (databases_.empty()) databases_.insert(chosen.value_or(0));
+    return {};
+  }
+
+  /// Fails if the source's INFO shows that keys are missing from it.
+  Outcome<> check_source(const RedisReply& info) const {
+    if (info.refused()) return source_.status();
+    if (info_field(info, "master_link_status") == "down" && !options_.allow_stale)
+      return local_error(
+          "the source is a replica that has lost its primary, so it lacks the latest writes: repair its replication, "
+          "name the primary, or pass --allow-stale");
+    if (const auto evicted = info_field(info, "evicted_keys"); evicted != evicted_before_ && !options_.allow_evictions)
+      return local_error(fmt::format(
+          "the source has evicted keys during the copy (evicted_keys went from {} to {}), and they may be in "
+          "neither store: raise its maxmemory, or pass --allow-evictions if it is a cache",
+          evicted_before_.value_or(""), evicted));
     return {};
   }
 
@@ -107,6 +139,7 @@ class RedisImport {
       const RedisReply page = source_.call({"SCAN", cursor, "MATCH", options_.pattern, "COUNT", page_keys});
       if (page.items.size() != 2) return refusal("SCAN", page);
       if (auto copied = copy_page(page.items[1].items); !copied) return copied;
+      if (auto sound = evicted_before_ ? check_source(source_.call({"INFO"})) : Outcome<>(); !sound) return sound;
       cursor = page.items[0].text;
       report_failures();
       std::optional<double> share;
@@ -117,32 +150,96 @@ class RedisImport {
   }
 
   Outcome<> copy_page(const std::vector<RedisReply>& keys) {
-    for (const RedisReply& key : keys) {
-      source_.queue({"DUMP", key.text});
-      source_.queue({"PTTL", key.text});
+    std::vector<std::string> batch;
+    std::int64_t batch_bytes = 0;
+    const std::vector<KeySize> sizes = measure(keys);
+    for (std::size_t i = 0; i < keys.size() && !stopped(); ++i) {
+      const std::string& key = keys[i].text;
+      if (is_too_large(key, sizes[i])) {
+        ++keys_;
+        reject(name_of(key), local_error(redis::dump_too_large));
+        continue;
+      }
+      const std::int64_t bytes = sizes[i].bytes.value_or(pipeline_bytes_max);
+      if (batch_bytes + bytes > pipeline_bytes_max) {
+        if (auto copied = copy_keys(std::exchange(batch, {})); !copied) return copied;
+        batch_bytes = 0;
+      }
+      batch.push_back(key);
+      batch_bytes += bytes;
+    }
+    return source_.status() ? copy_keys(batch) : source_.status();
+  }
+
+  struct KeySize {
+    std::optional<std::int64_t> bytes;  ///< a string's length, or else the key's memory, if the source tells that
+    bool is_string{};
+  };
+
+  std::vector<KeySize> measure(const std::vector<RedisReply>& keys) {
+    std::vector<KeySize> sizes;
+    for (const RedisReply& key : keys) source_.queue({"STRLEN", key.text});
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      const RedisReply length = source_.next();
+      sizes.push_back(length.kind == Kind::number ? KeySize{length.number, true} : KeySize{});
+    }
+    if (!tells_memory_) return sizes;
+    for (std::size_t i = 0; i < keys.size(); ++i)
+      if (!sizes[i].is_string) source_.queue({"MEMORY", "USAGE", keys[i].text, "SAMPLES", "0"});
+    for (KeySize& size : sizes) {
+      if (size.is_string) continue;
+      const RedisReply memory = source_.next();
+      tells_memory_ &= !is_forbidden(memory);
+      if (memory.kind == Kind::number) size.bytes = memory.number;
+    }
+    return sizes;
+  }
+
+  /// Returns whether a value certainly exceeds the limit of a key. Redis needs more memory for a collection than we do.
+  bool is_too_large(const std::string& key, KeySize size) {
+    constexpr std::int64_t element_overhead_max = 256;
+    static const std::map<std::string, std::string_view> counting{
+        {"hash", "HLEN"}, {"list", "LLEN"}, {"set", "SCARD"}, {"zset", "ZCARD"}};
+    if (size.is_string || size.bytes.value_or(0) <= 2 * value_bytes_max)
+      return size.bytes > value_bytes_max && size.is_string;
+    const auto command = counting.find(source_.call({"TYPE", key}).text);
+    const RedisReply count = command == counting.end() ? RedisReply() : source_.call({command->second, key});
+    return count.kind == Kind::number &&
+           (count.number > value_bytes_max || *size.bytes > 2 * value_bytes_max + count.number * element_overhead_max);
+  }
+
+  std::string name_of(const std::string& key) const {
+    return fmt::format("key {} of database {}", quote_key(key), database_);
+  }
+
+  Outcome<> copy_keys(const std::vector<std::string>& keys) {
+    for (const std::string& key : keys) {
+      source_.queue({"DUMP", key});
+      source_.queue({"PTTL", key});
     }
     // Redis runs the whole pipeline now, however slowly its replies are read.
     const std::uint64_t sent_ms = environment_.now_ms();
-    for (const RedisReply& key : keys) {
+    for (const std::string& key : keys) {
       const RedisReply dump = source_.next(), ttl = source_.next();
       if (!source_.status() || stopped()) return source_.status();
       if (is_forbidden(dump))
         return refusal("DUMP", dump, ": allow it for this user, or copy from a replica that does");
       if (is_forbidden(ttl)) return refusal("PTTL", ttl);
-      copy_key(key.text, dump, ttl, sent_ms);
+      copy_key(key, dump, ttl, sent_ms);
     }
     return {};
   }
 
   /// Returns whether the error is about the command, and not just this key.
   static bool is_forbidden(const RedisReply& reply) {
-    return reply.refused() && (reply.text.starts_with("ERR") || reply.text.contains("permissions to run"));
+    return reply.refused() && (reply.text.starts_with("ERR") || reply.text.starts_with("UNSUPPORTED") ||
+                               reply.text.contains("permissions to run"));
   }
 
   void copy_key(const std::string& key, const RedisReply& dump, const RedisReply& ttl, std::uint64_t sent_ms) {
     ++keys_;
     bytes_ += key.size() + dump.text.size();
-    const std::string name = fmt::format("key {} of database {}", quote_key(key), database_);
+    const std::string name = name_of(key);
     if (dump.refused() || ttl.refused()) return reject(name, local_error((dump.refused() ? dump : ttl).text));
     if (dump.kind == Kind::null || ttl.number == ttl_of_absent_key) return record(name, Fate::expired);
     if (dump.kind == Kind::oversized) return reject(name, local_error(redis::dump_too_large));
@@ -196,8 +293,10 @@ class RedisImport {
   Observer& observer_;
   const RedisImportOptions& options_;
   RedisConnection source_;
-  std::set<std::int64_t> databases_;  ///< to copy
-  double total_{};                    ///< their keys
+  std::set<std::int64_t> databases_;           ///< to copy
+  double total_{};                             ///< their keys
+  std::optional<std::string> evicted_before_;  ///< the source's count; unset if it refuses INFO
+  bool tells_memory_ = true;
   std::int64_t database_{};
   std::string bucket_;
   std::uint64_t keys_{}, bytes_{};  ///< read so far

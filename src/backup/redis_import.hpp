@@ -10,6 +10,8 @@ struct RedisImportOptions {
   std::optional<std::string> bucket;  ///< replaces the bucket of the database's number
   bool replace{};                     ///< keys that have another value or deadline
   bool cluster_node{};                ///< the source may be one node of a Redis Cluster
+  bool allow_stale{};                 ///< the source may be a replica that has lost its primary
+  bool allow_evictions{};             ///< the source may evict keys during the copy
 };
 
 /// A key counts twice if SCAN repeats it.

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <unordered_set>
 
 #include "backup/atomic_restore.hpp"
 #include "backup/backup.hpp"
@@ -13,6 +14,7 @@
 #include "backup/find_origin.hpp"
 #include "backup/partition_file.hpp"
 #include "base/ensure.hpp"
+#include "base/hash.hpp"
 
 namespace starling::backup {
 namespace {
@@ -34,12 +36,16 @@ void count_fate(RestoreCounts& counts, Fate fate, bool atomic) {
     case Fate::deleted: ++counts.deleted; break;
     case Fate::expired: ++counts.expired; break;
     case Fate::removed: ++counts.removed; break;
+    case Fate::outlives: ++counts.atomic_outliving; break;
     case Fate::none: break;
   }
 }
 
-RestoreRule rule_of(const RestoreOptions& options, std::uint64_t now_ms) {
-  RestoreRule rule{options.mode, options.dry_run};
+RestoreRule rule_of(const RestoreOptions& options, const Metadata& metadata, std::uint64_t now_ms) {
+  RestoreRule rule{.mode = options.mode,
+                   .dry_run = options.dry_run,
+                   .source = hash64(metadata.cluster) | 1,
+                   .updates_restored = options.mode == RestoreMode::join};
   if (options.min_ttl)
     rule.deadline_min = options.min_ttl == 0ms ? 0 : now_ms + static_cast<std::uint64_t>(options.min_ttl->count());
   return rule;
@@ -81,7 +87,13 @@ class KeyWriter {
   }
 
   BackupReader::Visitor visitor() {
-    return {std::bind_front(&KeyWriter::add_plain, this), std::bind_front(&KeyWriter::add_atomic, this)};
+    BackupReader::Visitor all{std::bind_front(&KeyWriter::add_plain, this),
+                              std::bind_front(&KeyWriter::add_atomic, this)};
+    // One of the other modes changes no key that exists, and one deletes all that the backup lacks.
+    if (rule_.mode != RestoreMode::join && rule_.mode != RestoreMode::replace) return all;
+    all.deleted_plain = std::bind_front(&KeyWriter::delete_plain, this);
+    all.deleted_atomic = std::bind_front(&KeyWriter::delete_atomic, this);
+    return all;
   }
 
   bool continues() const {
@@ -120,6 +132,8 @@ class KeyWriter {
   bool add_plain(SavedKey saved) {
     if (!continues()) return false;
     if (!items_ && ring::split_item(saved.key)) return true;
+    if (chain_.size() > 1 && rule_.mode == RestoreMode::join && !saved.state.live())
+      tombstones_.insert(hash64(saved.key));
     const BytesView bucket = client_names(saved.key).bucket;
     saved.latest_now = last_write_wins(defaults_, bucket);
     Cluster& cluster = uncompressed_.contains(bucket) ? uncompressed_cluster_ : cluster_;
@@ -139,6 +153,24 @@ class KeyWriter {
     return true;
   }
 
+  bool delete_plain(SavedKey older) {
+    if (!continues()) return false;
+    if ((!items_ && ring::split_item(older.key)) || tombstones_.contains(hash64(older.key))) return true;
+    Cluster& cluster = uncompressed_.contains(client_names(older.key).bucket) ? uncompressed_cluster_ : cluster_;
+    writer_.run(older.key, weight_of(older), [&](const Completion& done) {
+      restore_deletion(cluster, std::move(older), rule_, counted(done, false), origin_);
+    });
+    return true;
+  }
+
+  bool delete_atomic(api::AtomicItem older) {
+    if (!continues()) return false;
+    writer_.run(older.key, older.key.size() + older.value.size(), [&](const Completion& done) {
+      restore_atomic_deletion(environment_, rule_, std::move(older), counted(done, true));
+    });
+    return true;
+  }
+
   api::Result<Record> load(const Location& location) const {
     auto record = environment_.observer.cancelled() ? local_error("interrupted")
                                                     : read_record(chain_[location.depth].directory, location);
@@ -153,7 +185,8 @@ class KeyWriter {
   DefaultsByBucket defaults_;  ///< of the cluster
   bool items_;                 ///< false: the cluster has no collections, and the backup only deleted items
   RestoreCounts& counts_;
-  std::mutex counting_;  ///< a key that needs no request ends on the job's thread
+  std::unordered_set<std::uint64_t> tombstones_;  ///< hashes of the keys whose deletes are joined as they were saved
+  std::mutex counting_;                           ///< a key that needs no request ends on the job's thread
   std::atomic<bool> receipts_refused_ = false;
   ClientCluster cluster_{environment_, chain_.front().metadata.partitions};
   /// Nodes know neither the bucket of a chunk, nor the saved settings, which are restored last.
@@ -177,7 +210,8 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   auto defaults = api::Buckets(environment.client).list(outage_timeout);
   if (!defaults && !exact && defaults.error().code == api::ErrorCode::unsupported) defaults = DefaultsByBucket();
   if (!defaults) return cluster_error(defaults.error());
-  const RestoreRule rule = rule_of(options, environment.now_ms());  // asks a node, which callbacks cannot
+  const RestoreRule rule =
+      rule_of(options, chain.front().metadata, environment.now_ms());  // asks a node, which callbacks cannot
   KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), *items, counts);
   // Deletes come first, because a wrong import may have filled the disks.
   if (exact) {

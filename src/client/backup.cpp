@@ -5,6 +5,12 @@
 
 namespace starling::api {
 
+Backup Backup::numbered(std::uint64_t number) const {
+  Backup copy = *this;
+  copy.number_ = number;
+  return copy;
+}
+
 Backup Backup::uncompressed() const {
   Backup copy = *this;
   copy.uncompressed_ = true;
@@ -72,7 +78,9 @@ void Backup::put_atomic(const AtomicItem& item, const AtomicOptions& options, Ca
                            .keep_ttl = options.keep_ttl,
                            .timeout = options.timeout};
   auto call = client_.impl_->begin_on_key(protocol::method("backup.atomic_put"), {item.key, item.value}, sent);
-  call->request.add_all(sent, Client::Impl::terms_of(*call, request_id_of({})));
+  call->request.add_all(sent, Client::Impl::terms_of(*call, number_ == 0 ? request_id_of({}) : 0));
+  if (number_ != 0)
+    call->request.add(protocol::request_id, client::WriteSession{request_id_of({}), number_}.request_id());
   call->request.add(protocol::version_min, item.version);
   call->request.add(protocol::expires_ms, item.expires_ms);
   call->request.add(protocol::receipts, item.receipts);
@@ -88,8 +96,19 @@ void Backup::get_atomic(const AtomicItem& item, milliseconds timeout, Callback<A
   client_.impl_->submit(std::move(call), std::move(then));
 }
 
-void Backup::remove_atomic(const AtomicItem& item, milliseconds timeout, Callback<AtomicWritten> then) {
+void Backup::inspect_atomic(const AtomicItem& item, milliseconds timeout, Callback<AtomicItem> then) {
   const AtomicOptions sent{.bucket = item.bucket, .timeout = timeout};
+  auto call = client_.impl_->begin_on_key(protocol::method("backup.atomic_get"), {item.key}, sent);
+  call->request.add_all(sent, Client::Impl::terms_of(*call));
+  client_.impl_->submit(std::move(call), std::move(then));
+}
+
+void Backup::remove_atomic(const AtomicItem& item, milliseconds timeout, Callback<AtomicWritten> then) {
+  remove_atomic_if(item, {.timeout = timeout}, std::move(then));
+}
+
+void Backup::remove_atomic_if(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then) {
+  const AtomicOptions sent{.bucket = item.bucket, .if_version = options.if_version, .timeout = options.timeout};
   auto call = client_.impl_->begin_on_key(protocol::method("backup.atomic_delete"), {item.key}, sent);
   call->request.add_all(sent, Client::Impl::terms_of(*call, request_id_of({})));
   client_.impl_->submit(std::move(call), std::move(then));

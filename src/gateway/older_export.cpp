@@ -13,6 +13,10 @@ namespace {
 
 /// The core's cursors begin with their version, a small number.
 constexpr char export_cursor_mark = '\xeb';
+/// Makes the next request of a `bucket clear` fail, at any node and level.
+constexpr std::string_view refused_clear_cursor = "\xec";
+/// `bucket clear` first lists all replicas with this timeout, which tells it from `list` and `count`.
+constexpr Duration clear_listing_timeout = 1350ms;
 /// Nodes with an older peer protocol refuse a marked cursor.
 constexpr wire::Version marked_cursors_since = 5;
 
@@ -37,15 +41,23 @@ void refuse_items(Task& task) {
   task.fail({ErrorCode::invalid, "the data has sorted collections, which this program would omit: use a newer kvcli"});
 }
 
+bool is_clear_listing(const Options& options) {
+  return options.keys_only && options.r.kind == QuorumLevel::Kind::all && options.timeout == clear_listing_timeout;
+}
+
 /// Continues with the client's scan if there is no item from `cursor` on.
 void check_items(Task& task, const op::Scan& scan, const Bytes& cursor) {
   const Options& options = task.options();
-  auto request = scan_request({.bucket = scan.bucket, .cursor = cursor},
-                              {.r = options.r, .timeout = options.timeout, .keys_only = true});
+  auto request = scan_request(
+      {.bucket = scan.bucket, .cursor = cursor},
+      {.r = is_clear_listing(options) ? QuorumLevel() : options.r, .timeout = options.timeout, .keys_only = true});
   request.items = true;
   task.send(Purpose::client, std::move(request), [&task, scan](port::ClientReply&& reply) {
     const auto* page = std::get_if<port::ScanReply>(&reply);
     if (page == nullptr) return task.finish_with(std::move(reply));
+    // After an error, that listing would be repeated in a form that equals `count`.
+    if (!page->items.empty() && is_clear_listing(task.options()))
+      return task.finish_with(port::ScanReply{.items = {}, .cursor = Bytes(refused_clear_cursor)});
     if (!page->items.empty()) return refuse_items(task);
     if (!page->cursor.empty()) return check_items(task, scan, page->cursor);
     task.options().legacy_backup ? scan_plain_keys(task, scan) : task.forward(scan_request(scan, task.options()));
@@ -74,6 +86,12 @@ bool may_begin_export(const op::Scan& scan, const Options& options) {
   return scan.bucket == port::every_bucket || (scan.atomic && scan.limit == protocol::limit.max && !options.versions);
 }
 
+/// Returns whether this is the first page of a listing by which `bucket clear` counts or deletes a bucket's keys.
+bool may_begin_clear(const op::Scan& scan, const Options& options) {
+  if (scan.atomic || !scan.cursor.empty() || !scan.prefix.empty()) return false;
+  return is_clear_listing(options) || (options.keys_only && options.versions);
+}
+
 template <class Request>
 bool asks_for(const Operation& operation) {
   const auto* direct = std::get_if<op::Direct>(&operation.action);
@@ -93,7 +111,12 @@ void OlderExport::on_request(Operation& operation) {
   if (marked) scan->cursor.erase(0, 1);  // also for a newer kvcli, which may resume that export
   if (!older_kvcli_ || asks_for<port::RingRequest>(operation)) return;
   Options& options = operation.options;
-  if (scan != nullptr) options.omits_items = may_begin_export(*scan, options);
+  if (scan != nullptr) options.omits_items = may_begin_export(*scan, options) || may_begin_clear(*scan, options);
+  if (scan != nullptr && scan->cursor == refused_clear_cursor) {
+    scan->cursor.clear();
+    options.r = {};
+    options.omits_items = true;
+  }
   if (scan == nullptr || scan->atomic || !scan->prefix.empty()) {
     stage_ = stage_ == Stage::greeted && asks_for<port::InfoRequest>(operation) ? Stage::informed : Stage::other;
     return;

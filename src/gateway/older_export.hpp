@@ -14,6 +14,8 @@ class Task;
 /// Their scans equal those of a listing. But only an export before 0.4.0 opens a connection with node.info and then
 /// scans. It sends later pages to any node, so its cursors get a mark. An export of 0.4.0 ends by scanning the values
 /// of all atomic keys in each bucket, which otherwise only `atomic list --values` does.
+///
+/// It also recognises their `bucket clear`, which would leave the items.
 class OlderExport {
  public:
   /// Takes each request of the connection. Sets the level of an export's scans, and Options::legacy_backup on those of

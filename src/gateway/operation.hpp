@@ -39,7 +39,7 @@ struct Options {
   std::optional<QuorumLevel> for_write{};       ///< as in port::GetRequest
   std::uint64_t delay_ms{};                     ///< as in port::PutRequest
   bool knows_types{};                           ///< the client does not take a Redis collection for a string
-  bool omits_items{};                           ///< the client is an older backup or export, which knows no collections
+  bool omits_items{};                           ///< the client is an older kvcli, which would overlook collections
 };
 
 /// What clients can ask for, independent of any protocol. Each comment names the result.

@@ -63,14 +63,14 @@ inline constexpr Method backup_methods[]{
                atomic_write_options},
    .result = "{applied, version, found?, value?, type?, ttl_ms?, expires_ms?}", .strict = true},
   {.name = "backup.atomic_get", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::reads,
-   .target = Target::proposer, .help = "Read an atomic key with its deadline", .parameters = {&key},
-   .options = {&bucket, &timeout_ms}, .result = "{found, value, type?, version, ttl_ms?, expires_ms?}", .strict = true},
+   .target = Target::proposer, .help = "Read an atomic key with its deadline and receipts", .parameters = {&key},
+   .options = {&bucket, &timeout_ms}, .result = "{found, value, type?, version, ttl_ms?, expires_ms?, receipts?}", .strict = true},
   {.name = "backup.delete", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Delete a key that a backup lacks", .parameters = {&stored_key},
    .options = {&context, &w, &timeout_ms, &request_id}, .result = "{siblings, context?}"},
   {.name = "backup.atomic_delete", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Delete an atomic key that a backup lacks", .parameters = {&key},
-   .options = atomic_write_options, .result = "{applied}", .strict = true},
+   .options = {{&if_version}, atomic_write_options}, .result = "{applied}", .strict = true},
 };
 // clang-format on
 

@@ -19,20 +19,34 @@ constexpr std::size_t line_bytes_max = std::size_t{400} * 1024 * 1024;
 constexpr int wait_ms = 250;
 constexpr std::size_t beginning_bytes = 4;  ///< enough to detect the encoding
 
+/// Returns the command that unpacks a file with this beginning, or nothing if it is no archive other than gzip.
+std::optional<std::string_view> unpacker_for(std::string_view beginning) {
+  if (beginning.starts_with("\x28\xB5\x2F\xFD")) return "zstdcat";
+  if (beginning.starts_with("\xFD\x37zX")) return "xzcat";
+  if (beginning.starts_with("BZh")) return "bzcat";
+  if (beginning.starts_with("PK\x03\x04")) return "unzip -p";
+  return std::nullopt;
+}
+
 }  // namespace
 
-LineReader::Read<LineReader> LineReader::open(const std::string& path) {
+LineReader::Read<LineReader> LineReader::open(const std::string& path, Gzip gzip) {
   const int file = path == "-" ? dup(STDIN_FILENO) : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   struct stat about {};
   if (file < 0 || fstat(file, &about) != 0)
     return std::unexpected(fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
   LineReader lines(file, S_ISREG(about.st_mode) ? static_cast<std::uint64_t>(about.st_size) : 0);
   if (S_ISDIR(about.st_mode)) return std::unexpected(fmt::format("{} is a directory", path));
-  while (lines.buffer_.size() < beginning_bytes) {
-    const Read<bool> more = lines.read_more();
-    if (!more) return std::unexpected(more.error());
-    if (!*more) break;
+  Read<void> begun = lines.read_beginning();
+  if (begun && gzip == Gzip::decompress && lines.buffer_.starts_with("\x1F\x8B")) {
+    lines.gunzip_ = std::make_unique<Gunzip>();
+    lines.gunzip_->feed(std::exchange(lines.buffer_, {}));
+    lines.bytes_ = 0;
+    begun = lines.read_beginning();
   }
+  if (!begun) return std::unexpected(begun.error());
+  if (const auto unpacker = unpacker_for(lines.buffer_); unpacker && gzip == Gzip::decompress)
+    return std::unexpected(fmt::format("{} is compressed, but not with gzip: pipe it through '{}'", path, *unpacker));
   const auto saved = detect_encoding(std::string_view(lines.buffer_).substr(0, beginning_bytes));
   if (!saved) return std::unexpected(saved.error());
   lines.detected_ = *saved;
@@ -42,6 +56,7 @@ LineReader::Read<LineReader> LineReader::open(const std::string& path) {
 
 LineReader::LineReader(LineReader&& other) noexcept
     : file_(std::exchange(other.file_, -1)),
+      gunzip_(std::move(other.gunzip_)),
       keep_waiting_(std::move(other.keep_waiting_)),
       bytes_(other.bytes_),
       offset_(other.offset_),
@@ -91,14 +106,39 @@ bool LineReader::wait_for_input() const {
   return ready > 0;
 }
 
+LineReader::Read<void> LineReader::read_beginning() {
+  while (buffer_.size() < beginning_bytes) {
+    const Read<bool> more = read_more();
+    if (!more) return std::unexpected(more.error());
+    if (!*more) break;
+  }
+  return {};
+}
+
 LineReader::Read<bool> LineReader::read_more() {
   buffer_.erase(0, at_);
   searched_ -= at_;
   at_ = 0;
-  const std::size_t before = buffer_.size();
-  buffer_.resize(before + read_at_once);
-  const ssize_t count = wait_for_input() ? read(file_, buffer_.data() + before, read_at_once) : -1;
-  buffer_.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
+  if (!gunzip_) return read_file(buffer_);
+  for (;;) {
+    if (gunzip_->needs_input()) {
+      std::string compressed;
+      const Read<bool> more = read_file(compressed);
+      if (!more || (!*more && gunzip_->complete())) return more;
+      if (!*more) return std::unexpected(fmt::format("the gzip data is truncated after line {}", number_));
+      gunzip_->feed(std::move(compressed));
+    }
+    const auto count = gunzip_->drain(buffer_, read_at_once);
+    if (!count) return std::unexpected(count.error());
+    if (*count > 0) return true;
+  }
+}
+
+LineReader::Read<bool> LineReader::read_file(std::string& into) {
+  const std::size_t before = into.size();
+  into.resize(before + read_at_once);
+  const ssize_t count = wait_for_input() ? read(file_, into.data() + before, read_at_once) : -1;
+  into.resize(before + static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
   // Ctrl-C causes EINTR.
   if (count < 0) return std::unexpected(fmt::format("reading failed after line {}: {}", number_, std::strerror(errno)));
   return count > 0;

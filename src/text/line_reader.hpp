@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "text/gunzip.hpp"
 #include "text/text_encoding.hpp"
 
 namespace starling::text {
@@ -23,8 +25,11 @@ class LineReader {
   template <class T>
   using Read = std::expected<T, std::string>;
 
+  /// With `decompress`, all offsets count the decompressed bytes.
+  enum class Gzip : bool { keep, decompress };
+
   /// Opens a file, or standard input for "-".
-  static Read<LineReader> open(const std::string& path);
+  static Read<LineReader> open(const std::string& path, Gzip gzip = Gzip::keep);
   ~LineReader();
   LineReader(LineReader&& other) noexcept;
   LineReader& operator=(LineReader&&) = delete;
@@ -44,6 +49,10 @@ class LineReader {
   LineReader(int file, std::uint64_t bytes) : file_(file), bytes_(bytes) {}
   /// Refills the buffer. Returns false at end of input.
   Read<bool> read_more();
+  /// Appends the file's next bytes to `into`. Returns false at its end.
+  Read<bool> read_file(std::string& into);
+  /// Reads until the buffer has enough bytes to tell the format, or the input ends.
+  Read<void> read_beginning();
   /// Waits for data or end of input.
   bool wait_for_input() const;
   /// Returns the next line's end in the buffer, or npos.
@@ -52,6 +61,7 @@ class LineReader {
   Read<std::optional<Line>> take(std::size_t bytes, bool has_end);
 
   int file_;
+  std::unique_ptr<Gunzip> gunzip_;  ///< null if the file is not compressed
   std::function<bool()> keep_waiting_;
   std::uint64_t bytes_;
   std::uint64_t offset_{};

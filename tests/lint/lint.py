@@ -44,12 +44,12 @@ MAY_INCLUDE = {
     "gateway": PORT | {"protocol", "redis", "gateway"},
     "links": PORT | {"links"},
     "names": BASE | {"names"},
-    "security": BASE | {"security"},
+    "security": BASE | {"text", "security"},
     "runtime": NODE | {"protocol", "gateway", "links", "names", "redis", "security", "runtime"},
     "sim": NODE | {"protocol", "gateway", "links", "redis", "backup", "sim"},
     "client": VALUES | {"protocol", "wire", "names", "security", "client", "starling"},
     "text": BASE | {"text"},
-    "backup": VALUES | {"gateway", "redis", "client", "starling", "security", "text", "backup"},
+    "backup": VALUES | {"atomic", "gateway", "redis", "client", "starling", "security", "text", "backup"},
 }
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
@@ -66,6 +66,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"spdlog/.*", ("src/runtime/", "tools/")),
     (r"xxhash\.h", ("src/base/",)),
     (r"zstd\.h", ("src/base/",)),
+    (r"zlib\.h", ("src/text/",)),
     (r"sodium.*", ("src/base/", "src/security/")),
     (r"openssl/sha\.h", ("src/security/", "src/redis/lua/")),
     (r"openssl/.*", ("src/security/", "tests/unit/security/")),
@@ -123,6 +124,8 @@ def check_project_include(path: str, header: str):
         return f"{room} may not include {target}: arrows run downward only"
     if room == "backup" and target == "gateway" and header not in LARGE_FORMATS | {"gateway/redis_buckets.hpp"}:
         return "backup may include only the stored formats of large values and Redis's buckets from the gateway"
+    if room == "backup" and target == "atomic" and header != "atomic/receipts.hpp":
+        return "backup may include only the format of receipts from atomic"
     if (room == "sim" or path.startswith("src/backup/core/")) and target in ("backup", "client", "text") \
             and not header.startswith("backup/core/"):
         return "simulated code may include only backup/core, which does no I/O"

@@ -212,6 +212,17 @@ class Kvcli(two_releases.TwoReleases):
         for target in (empty, older):
             self.assertNotIn('"key"', self.kvcli(TODAY, target, "export"))
 
+    @only_in((0, 4))
+    def test_the_released_one_does_not_call_a_bucket_with_items_cleared(self) -> None:
+        node = self.lone_node()
+        with node.connect() as client:
+            client.call("item.put", "chat", "1", "hello", {"bucket": "chats"})
+        for bucket in ("chats", "plain"):
+            self.kvcli(TODAY, node, "-b", bucket, "put", "k", "v")
+        refused = self.run_kvcli(RELEASED, node, "bucket", "clear", "chats", "--yes", code=ERROR)
+        self.assertIn("sorted collections", refused.stderr)
+        self.assertIn("Deleted 1", self.kvcli(RELEASED, node, "bucket", "clear", "plain", "--yes"))
+
     @only_in((0, 5))
     def test_watch_positions_and_encrypted_chains_pass_between_the_releases(self) -> None:
         key, position = self.root / "key", self.root / "position"

@@ -84,14 +84,14 @@ class Items(secured.SecuredTest):
         content = bytearray(file.read_bytes())
         content[content.index(b"row index part") + 100] ^= 1
         file.write_bytes(content)
-        self.assertIn("invalid index", self.cli(self.old, "backup", "open3", "--incremental", "open2", code=1).stderr)
+        self.assertIn(file.name, self.cli(self.old, "backup", "open3", "--incremental", "open2", code=1).stderr)
 
     def test_import(self) -> None:
         saved = self.content(self.old)
         self.assertRegex(" ".join(saved), r"'chat', '1', '<p>', 'text/html', \d{13}")
         self.cli(self.old, "export", "saved")
         self.assertEqual(self.counts(self.new, "import", "saved", "-b", "b"), {"written": 1})
-        self.assertEqual(self.content(self.new), self.content(self.old, "-b", "unused", "b"))
+        self.assertEqual(self.content(self.new), self.content(self.old, "-b", "unused", "-b", "b"))
         call(self.new, "item.put", "chat", "2", "changed")
         self.assertEqual(self.counts(self.new, "import", "saved"), {"written": 2, "unchanged": 1, "skipped": 1})
         self.cli(self.new, "import", "saved", "--existing", "replace")

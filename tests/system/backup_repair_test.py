@@ -130,8 +130,12 @@ class Repairs(secured.SecuredTest):
             (self.root / name).write_bytes(sound[:-1])
             refused(name)
             self.assertIn(name, self.run_kvcli("-n", node.address, "backup", name.split("-")[1], "--incremental",
-                                               "next", code=2 if "atomic" in name else 1).stderr)
+                                               "next", code=1).stderr)
             (self.root / name).write_bytes(sound)
+        self.cli(node, "backup", "00002", "--incremental", "next")
+        metadata = self.root / "00002/backup.json"
+        metadata.write_text(json.dumps({name: value for name, value in json.loads(metadata.read_text()).items()
+                                        if name != "ended"}))
         self.assertIn("is unfinished", self.cli(node, "restore", "00002", "--exact", "--yes", code=1).stderr)
         self.assertIn("does not continue", self.cli(node, "backup", "00002", "--incremental", "full", code=2).stderr)
         self.assertIn("2 keys (1 atomic)", self.cli(node, "backup", "00002").stderr)
@@ -175,12 +179,11 @@ class Repairs(secured.SecuredTest):
         self.assertLess(float(metric()[0]), 3600)
 
     def test_the_script_of_the_manual_rotates_whole_chains(self) -> None:
-        manual = (pathlib.Path(__file__).parents[2] / "docs/backup.md").read_text()
-        script = re.findall(r"```sh\n(#!/bin/sh.*?)```", manual, re.DOTALL)[0]
+        script = pathlib.Path(__file__).resolve().parents[2] / "configs/container/bin/starling-backup"
         node = self.start("node")
         environment = {"PATH": f"{pathlib.Path(secured.KVCLI).resolve().parent}:{os.environ['PATH']}",
                        "STARLING_NODE": node.address}
-        taken = [subprocess.run(["sh", "-c", script, "starling-backup", self.root, "2", "2"], env=environment,
+        taken = [subprocess.run([script, self.root, "2", "2"], env=environment,
                                 capture_output=True, text=True, check=True).stdout.strip() for _ in range(8)]
         self.assertEqual(sorted(map(str, self.root.glob("backup-*"))), taken[3:])
         self.assertEqual([self.run_kvcli("backup", "verify", path).stderr.count("needs the") for path in taken[3:]],

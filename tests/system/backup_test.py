@@ -319,15 +319,14 @@ class Backup(harness.SystemTest):
                              (b"untyped", b"<p>", 9 * 2**20))
 
     def test_the_script_of_the_manual_keeps_the_newest_backups_and_all_of_them_after_a_failure(self) -> None:
-        manual = (pathlib.Path(__file__).parents[2] / "docs/backup.md").read_text()
-        script = re.findall(r"```sh\n(#!/bin/sh.*?)```", manual, re.DOTALL)[0]
+        script = pathlib.Path(__file__).resolve().parents[2] / "configs/container/bin/starling-backup"
         node = self.lone_node()
         self.kept.mkdir()
         environment = {"PATH": f"{pathlib.Path(KVCLI).resolve().parent}:{os.environ['PATH']}",
                        "STARLING_NODE": f"{node.client[0]}:{node.client[1]}"}
 
         def nightly() -> int:
-            return subprocess.run(["sh", "-c", script, "starling-backup", self.kept, "2"], env=environment,
+            return subprocess.run([script, self.kept, "2"], env=environment,
                                   capture_output=True, timeout=harness.PATIENCE).returncode
 
         for night in range(3):

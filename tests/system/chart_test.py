@@ -42,9 +42,6 @@ class Rendering(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "encryptTo"):
             render(backup={"claim": "b", "encryptTo": [keys[0].replace("public", "private")]})
 
-    def test_the_backup_script_is_that_of_the_manual(self) -> None:
-        self.assertIn((container.CONFIGS / "bin/starling-backup").read_text(), (SOURCE / "docs/backup.md").read_text())
-
     def test_the_disruption_budget_covers_the_nodes(self) -> None:
         specs = {manifest["kind"]: manifest["spec"] for manifest in render()}
         self.assertEqual(specs["PodDisruptionBudget"],

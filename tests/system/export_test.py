@@ -252,11 +252,11 @@ class ExportTest(harness.SystemTest):
         self.assertEqual(set(everything(self.new)), {(b"b", b"k")})
 
     def test_lines_that_fail_are_told_and_the_others_written(self):
-        lines = [b'{"key":"a","values":["1"]}', b"b\t2", b'{"key":"","values":["1"]}', b'{"key":"c","value":"1"}', b"",
+        lines = [b'{"key":"a","values":["1"]}', b"b\t2", b'{"key":"","values":["1"]}', b'{"key":"c","valeu":"1"}', b"",
                  b'{"key":"d","values":["1"]}', b'{"key":"e","val']
         words = self.into.told("import", "-", code=ERROR, stdin=b"\n".join(lines))
         for expected in ("line 2 is no line of an export", "line 3, key \"\": a key has 1 to 4096 bytes",
-                         "line 4 has a field 'value'", "line 7 is cut off", "2 keys written", "1 key failed"):
+                         "line 4 has a field 'valeu'", "line 7 is cut off", "2 keys written", "1 key failed"):
             self.assertIn(expected, words)
         self.assertEqual(set(everything(self.new)), {(b"", b"a"), (b"", b"d")})
 

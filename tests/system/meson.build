@@ -29,14 +29,14 @@ foreach priority, subjects : {
   '2': ['package', 'chaos', 'chaos_checked', 'chart', 'library'],
   '1': ['change_commands', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
         'ring_change', 'security'],
-  '0': ['access', 'addresses', 'applications', 'backup', 'backup_data_model', 'backup_encryption', 'backup_items',
+  '0': ['access', 'addresses', 'applications', 'backup', 'backup_data_model', 'backup_encryption', 'backup_increments', 'backup_items',
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
         'credentials', 'data_commands', 'data_model', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
-        'http_data_model', 'install_guide', 'installed', 'item_commands', 'kvcheck', 'large_http', 'listing',
+        'http_data_model', 'import_files', 'install_guide', 'installed', 'item_commands', 'kvcheck', 'large_http', 'listing',
         'local_cluster', 'log_engine', 'lost_state', 'manual', 'metrics', 'migrating', 'moving', 'one_node', 'openapi',
         'operator', 'other_kind', 'peer_security', 'placement', 'ports', 'proxy', 'python', 'python_collections',
         'python_interruption', 'python_watch', 'recipes', 'redis', 'redis_differential', 'redis_import', 'redis_types',
-        'reload', 'renumbering', 'service_manager', 'strangers', 'terminal', 'three_nodes', 'traffic', 'users', 'watch',
+        'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'terminal', 'three_nodes', 'traffic', 'users', 'watch',
         'watch_and_lock', 'zone_clients'],
 }
   foreach name : subjects

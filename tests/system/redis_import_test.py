@@ -97,6 +97,36 @@ class Import(redis_harness.RedisTest):
         self.assertCountEqual(self.new.keys(), [b"good", b"far"])
         self.assertIn("refuses SELECT", self.copy(f"{self.url}/20", code=1).stderr)
 
+    def test_a_source_with_a_memory_limit_evicts_nothing(self) -> None:
+        self.start("--maxmemory", "44mb", "--maxmemory-policy", "allkeys-lru")
+        for i in range(40):
+            self.old.set(f"page{i}", os.urandom(300_000))
+            self.old.hset(f"hash{i}", "field", os.urandom(300_000))
+        self.old.rpush("huge", *[os.urandom(100_000) for _ in range(40)])
+        self.assertEqual(self.counts(self.url, code=1), {"written": 80, "failed": 1})
+        self.assertEqual(self.old.dbsize(), 81)
+        self.assertEqual(self.old.info("commandstats")["cmdstat_dump"]["calls"], 80)
+
+    def test_evictions_during_the_copy_fail_it(self) -> None:
+        self.start("--maxmemory", "4mb", "--maxmemory-policy", "volatile-random")
+        self.old.mset({f"kept{i}": i for i in range(3000)})
+        with ThreadPoolExecutor() as pool:
+            for flags, code in ([], 1), (["--allow-evictions"], 0):
+                self.wait_until(lambda: self.old.set(os.urandom(8), bytes(200_000), ex=600)
+                                and self.old.info("stats")["evicted_keys"], every=0.001)
+                copying = pool.submit(self.copy, self.url, "--match", "kept*", *flags, code=code)
+                while not copying.done():
+                    self.old.set(os.urandom(8), bytes(200_000), ex=600)
+                self.assertEqual("has evicted keys" in copying.result().stderr, not flags)
+
+    def test_a_replica_that_has_lost_its_primary_needs_a_flag(self) -> None:
+        self.start()
+        self.old.set("old", 1)
+        self.old.execute_command("REPLICAOF", "127.0.0.1", next(harness.PORTS))
+        self.assertIn("lost its primary", self.copy(self.url, code=1).stderr)
+        self.assertEqual(self.new.keys(), [])
+        self.assertEqual(self.counts(self.url, "--allow-stale"), {"written": 1})
+
     def test_logins_and_forbidden_commands(self) -> None:
         self.start()
         self.old.mset({"a": 1, "b": 2})
@@ -141,7 +171,7 @@ class Import(redis_harness.RedisTest):
 
     def test_a_source_that_breaks_off_is_an_error(self) -> None:
         self.one, port = self.lone_node(), next(harness.PORTS)
-        page = b"+PONG\r\n+\r\n*2\r\n+0\r\n*2\r\n+gone\r\n+cut\r\n$-1\r\n:-2\r\n"
+        page = b"+PONG\r\n+\r\n*2\r\n+0\r\n*2\r\n+gone\r\n+cut\r\n:0\r\n:9\r\n$-1\r\n:-2\r\n"
         with socket.create_server(("127.0.0.1", port)) as server, ThreadPoolExecutor() as pool:
             server.settimeout(harness.PATIENCE)
             for replies, fault in ((b"HTTP/1.1 400\r\n", "not that of a Redis"),

@@ -19,6 +19,9 @@ struct RestoreRule {
   bool dry_run{};                               ///< finds each key's fate, and writes nothing
   std::optional<std::uint64_t> deadline_min{};  ///< earlier deadlines become this one; 0: never. Not for a join
   std::uint64_t deadline_tolerance_ms{};        ///< an atomic key's deadline that differs by no more counts as equal
+  /// A hash of the id of the cluster that the backup is of; 0 for an import. It marks restored atomic keys.
+  std::uint64_t source{};
+  bool updates_restored{};  ///< an atomic key that an older backup of that cluster wrote last gets the saved value
 
   bool overwrites() const { return mode == RestoreMode::replace || mode == RestoreMode::exact; }
   /// Returns the deadline with which a saved value is written.
@@ -35,8 +38,9 @@ enum class Fate : std::uint8_t {
   kept,       ///< the key has other values, or another deadline
   deleted,    ///< the key was deleted since, and stays so
   expired,
-  removed,  ///< the backup has no value, and the key lost some
-  none,     ///< the backup has no value, and nothing changed
+  removed,   ///< the backup has no value, and the key lost some
+  outlives,  ///< an increment deletes the atomic key, but it has been written here since its restore
+  none,      ///< the backup has no value, and nothing changed
 };
 
 }  // namespace starling::backup

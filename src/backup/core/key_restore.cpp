@@ -188,4 +188,31 @@ void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, R
   });
 }
 
+void restore_deletion(Cluster& cluster, SavedKey older, RestoreRule rule, std::function<void(api::Result<Fate>)> done,
+                      Origin origin) {
+  const Bytes key = older.key;
+  cluster.get(key, [&cluster, older = std::move(older), rule, done, origin](api::Result<api::StoredState> stored) {
+    auto current = stored ? decode_state(stored->states) : stored.error();
+    if (!current) return done(current.error());
+    const causal::Object saved = joinable(older.state, *current, origin);
+    const auto is_saved = [&](const causal::Sibling& sibling) {
+      const causal::Sibling* same = saved.find(sibling.dot);
+      return causal::is_value(sibling) && same != nullptr && same->hlc == sibling.hlc;
+    };
+    if (std::erase_if(current->siblings, is_saved) == 0) return done(Fate::none);
+    const Completion removed = [done](const api::Result<void>& result) {
+      result ? done(Fate::removed) : done(result.error());
+    };
+    if (rule.dry_run) return removed({});
+    if (std::ranges::none_of(current->siblings, causal::is_value))
+      return cluster.remove(older.key, stored->context, completes(removed));
+    // The context of this state still covers the erased values, so a join drops them.
+    const auto parts = std::make_shared<std::vector<Bytes>>(causal::encode_in_parts(*std::move(current)));
+    const auto join = [&cluster, key = older.key, parts](std::size_t i, const Completion& next) {
+      cluster.join(key, (*parts)[i], completes(next));
+    };
+    run_steps(parts->size(), 1, join, removed);
+  });
+}
+
 }  // namespace starling::backup

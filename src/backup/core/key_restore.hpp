@@ -11,4 +11,9 @@ namespace starling::backup {
 void restore_key(Cluster& cluster, const RecordSource& source, SavedKey saved, RestoreRule rule,
                  std::function<void(api::Result<Fate>)> done, Origin origin = {});
 
+/// Applies a delete that an incremental backup has found. `older` is the key's record in an older backup of the chain.
+/// Removes exactly the values of that record, so later writes stay.
+void restore_deletion(Cluster& cluster, SavedKey older, RestoreRule rule, std::function<void(api::Result<Fate>)> done,
+                      Origin origin = {});
+
 }  // namespace starling::backup

@@ -65,6 +65,12 @@ Action decode_atomic(Arguments& arguments, Options& options) {
                     arguments.optional<std::uint64_t>(protocol::version)};
 }
 
+Action decode_saved_state_get(Arguments& arguments, Options& options) {
+  Action action = decode_atomic<wire::AtomicOperation::Kind::get>(arguments, options);
+  std::get<op::Atomic>(action).operation.wants_receipts = true;
+  return action;
+}
+
 Result<> check_added(const Outcome& reply) {
   const auto counter = counter_of(std::get<port::AtomicReply>(reply));
   return counter ? Result<>() : std::unexpected(counter.error());
@@ -88,7 +94,7 @@ std::span<const Handler> atomic_handlers() {
       {protocol::method("atomic.watch"), decode_atomic<AtomicKind::get>},
       {protocol::method("atomic.scan"), decode_scan<true, false>},
       {protocol::method("atomic.scan_all"), decode_scan<true, true>},
-      {protocol::method("backup.atomic_get"), decode_atomic<AtomicKind::get>},
+      {protocol::method("backup.atomic_get"), decode_saved_state_get},
       {protocol::method("backup.atomic_delete"), decode_atomic<AtomicKind::remove>, pack_deleted},
       {protocol::method("backup.atomic_put"), decode_atomic<AtomicKind::put>},
   };
@@ -125,8 +131,10 @@ void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply
   const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
   const bool shows_deadline = shows_ttl && call.method->permission == Permission::backup;
   const bool shows_type = shows_collection(reply);
+  const bool shows_receipts = reply.found() && !reply.receipts.empty();
   Fields fields = fields_with_other_kind(
-      packer, (reply.applied ? 2 : 3 + conditional) + shows_type + shows_ttl + shows_deadline, call.other_kind);
+      packer, (reply.applied ? 2 : 3 + conditional) + shows_type + shows_ttl + shows_deadline + shows_receipts,
+      call.other_kind);
   if (conditional) fields.boolean("applied", reply.applied);
   if (!reply.applied) {
     fields.boolean("found", reply.found());
@@ -138,6 +146,7 @@ void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply
   fields.natural("version", reply.version);
   if (shows_ttl) fields.natural("ttl_ms", reply.ttl_ms);
   if (shows_deadline) fields.natural("expires_ms", reply.expires);
+  if (shows_receipts) fields.bytes("receipts", reply.receipts);
 }
 
 }  // namespace starling::gateway

@@ -177,9 +177,9 @@ TEST_CASE("answers that are many bytes in all are not gathered without end") {
 }
 
 TEST_CASE("the lines of a batch share one limit on their parts") {
-  std::string line = R"({"end":[0)";
+  std::string line = R"({"end":{"keys":[0)";
   for (int i = 0; i < 20'000; ++i) line += ",0";
-  CHECK(has(bad_batch("/v1/batch/put", line + "]}\n" + line + "]}\n"), "line 2 has more than 32768 parts"));
+  CHECK(has(bad_batch("/v1/batch/put", line + "]}}\n" + line + "]}}\n"), "line 2 has more than 32768 parts"));
 }
 
 TEST_CASE("the content types of an export are stored") {

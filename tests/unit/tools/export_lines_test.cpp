@@ -88,8 +88,8 @@ TEST_CASE("another line is refused with the cause") {
   CHECK(refusal(R"({"key":"k" "values":["v"]})") == "is invalid JSON at byte 19");
   CHECK(refusal("{\"key\":\"Orl\xE9ns\",\"values\":[\"v\"]}") ==
         "is not UTF-8 from byte 13 on: save the file as UTF-8");
-  CHECK(refusal(R"({"key":"k","value":"v"})") == "has a field 'value', which no export has");
-  CHECK(refusal(R"({"key":"k"})") == "has no 'values'");
+  CHECK(refusal(R"({"key":"k","val":"v"})") == "has a field 'val', which no record has");
+  CHECK(refusal(R"({"key":"k"})") == "has no 'value' or 'values'");
   CHECK(refusal(R"({"key":"k","values":[]})") == "has no value");
   CHECK(refusal(R"({"key":"k","values":"v"})") == "has values that are not an array");
   CHECK(refusal(R"({"key":7,"values":["v"]})") == R"(has a key that is neither a text nor {"base64":"..."})");

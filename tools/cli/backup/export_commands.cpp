@@ -20,13 +20,13 @@ void summarise_import(const backup::ImportCounts& counts, backup::Observer& out)
   if (counts.unchanged.count > 0) out.note(existed(counts.unchanged.count) + " with the same values");
   if (counts.skipped.count > 0)
     out.note(
-        fmt::format("{} with other values and not changed, the first in line {}. --existing replace overwrites them, "
+        fmt::format("{} with other values and not changed, the first in {} {}. --existing replace overwrites them, "
                     "--existing merge adds siblings to plain keys",
-                    existed(counts.skipped.count), counts.skipped.first));
+                    existed(counts.skipped.count), counts.unit, counts.skipped.first));
   if (counts.incomplete.count > 0)
-    out.note(
-        fmt::format("{} of these {} only some of the siblings, the first in line {}: --existing merge adds the others",
-                    counts.incomplete.count, counts.incomplete.count == 1 ? "has" : "have", counts.incomplete.first));
+    out.note(fmt::format(
+        "{} of these {} only some of the siblings, the first in {} {}: --existing merge adds the others",
+        counts.incomplete.count, counts.incomplete.count == 1 ? "has" : "have", counts.unit, counts.incomplete.first));
   if (counts.expired.count > 0) out.note(backup::count_keys(counts.expired.count) + " had expired");
   if (counts.failed.count > 0) out.note(backup::count_keys(counts.failed.count) + " failed");
 }
@@ -62,9 +62,6 @@ void add_export_commands(const Builder& build) {
       build, build.app, "export", "Save keys with their siblings as JSON lines", [=](const backup::FileKeys& keys) {
         out->keys = keys;
         out->buckets = buckets_of(build, *buckets);
-        if (out->file.empty() && buckets->size() > 1)
-          say(fmt::format("Exporting to standard output, with '{}' as a bucket. To write a file, name it before -b.",
-                          buckets->back()));
         return run_job(build.session, out->buckets,
                        [&](const backup::Environment& environment) { return export_keys(environment, *out); });
       });
@@ -76,17 +73,20 @@ void add_export_commands(const Builder& build) {
   const std::map<std::string, Existing> policies{
       {"skip", Existing::skip}, {"replace", Existing::replace}, {"merge", Existing::merge}};
   auto in = std::make_shared<backup::ImportOptions>();
-  CLI::App* load = add_decrypting_command(build, build.app, "import", "Write the keys of an export; safe to repeat",
-                                          [=](const backup::FileKeys& keys) {
-                                            in->keys = keys;
-                                            in->buckets = buckets_of(build, *buckets);
-                                            return run_import(build.session, *in);
-                                          });
-  load->add_option("file", in->file, "The export; '-', or none: standard input")->type_name("FILE");
+  CLI::App* load =
+      add_decrypting_command(build, build.app, "import", "Write the keys of an export or a JSON file; safe to repeat",
+                             [=](const backup::FileKeys& keys) {
+                               in->keys = keys;
+                               in->buckets = buckets_of(build, *buckets);
+                               return run_import(build.session, *in);
+                             });
+  load->add_option("file", in->file, "JSON lines or an array, also gzipped; '-', or none: standard input")
+      ->type_name("FILE");
   load->add_option("--existing", in->existing, "For keys with other values: keep, overwrite, or add siblings [skip]")
       ->transform(CLI::CheckedTransformer(policies))
       ->option_text("skip|replace|merge");
-  load->add_option("--from-line", in->from_line, "Skip the lines before this one")->type_name("N");
+  load->add_option("--from-line", in->from_line, "Skip the lines, or an array's elements, before this one")
+      ->type_name("N");
   add_buckets(load, *buckets);
 }
 

@@ -76,6 +76,8 @@ void add_redis_import_command(const Builder& build) {
       ->check(tools::one_of({"skip", "replace"}))
       ->option_text("skip|replace");
   copy->add_flag("--cluster-node", options.cluster_node, "Copy this one primary of a Redis Cluster");
+  copy->add_flag("--allow-stale", options.allow_stale, "Copy a replica although it has lost its primary");
+  copy->add_flag("--allow-evictions", options.allow_evictions, "Go on if the source evicts keys, as a full cache does");
   copy->add_option("--cacert", options.source.ca_file, "The authorities to trust [the system's]")->type_name("FILE");
   CLI::Option* certificate = copy->add_option("--cert", options.source.certificate_file, "A client certificate");
   CLI::Option* key = copy->add_option("--key", options.source.key_file, "Its private key");

@@ -52,6 +52,8 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
     say("Absent keys return, even if they were deleted since. Keys that exist stay as they are.");
     return ExitCode::ok;
   }
+  if (metadata.base && arguments.options.mode != RestoreMode::exact)
+    say("What an older backup of this chain has restored here is brought up to date, deletes included.");
   if (arguments.options.mode == RestoreMode::join) {
     say(same
             ? "Keys that were written or deleted since stay as they are: only --replace restores them."
@@ -85,6 +87,11 @@ void summarise_others(const backup::RestoreCounts& counts, bool dry_run, backup:
   note(counts.deleted, "stays deleted; --replace brings it back", "stay deleted; --replace brings them back");
   if (!dry_run) note(counts.removed, "was deleted, as in the backup", "were deleted, as in the backup");
   note(counts.expired, "had expired; --min-ttl brings it back", "had expired; --min-ttl brings them back");
+  if (counts.atomic_outliving > 0)
+    out.note(
+        fmt::format("atomic keys that the backup deletes, but that were written here since or restored by a release "
+                    "before 0.6.0: {}; they stay, and --exact removes them",
+                    counts.atomic_outliving));
   if (counts.atomic_kept > 0)
     out.note(fmt::format("atomic keys that keep another value: {}; --replace overwrites them", counts.atomic_kept));
 }
@@ -106,7 +113,7 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
                 {"created", counts.created},
                 {"changed", counts.changed},
                 {"unchanged", counts.unchanged},
-                {"kept", counts.kept + counts.atomic_kept},
+                {"kept", counts.kept + counts.atomic_kept + counts.atomic_outliving},
                 {"still_deleted", counts.deleted},
                 {"removed", counts.removed},
                 {"expired", counts.expired}});

@@ -109,9 +109,11 @@ class ItemReader {
 
 /// Returns whether a line of an export describes the file rather than a key.
 bool is_mark(const Json& json) {
-  static constexpr std::array names{"starling_export", "reached", "end"};
-  return json.is_object() && !json.contains("key") &&
-         std::ranges::any_of(names, [&](const char* name) { return json.contains(name); });
+  if (!json.is_object() || json.contains("key")) return false;
+  const auto has_only = [&](const char* name) {
+    return json.size() == 1 && json.contains(name) && json[name].is_object();
+  };
+  return json.contains("starling_export") || has_only("reached") || has_only("end");
 }
 
 std::unexpected<Error> too_many(std::string_view what) {
