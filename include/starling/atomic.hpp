@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/client.hpp"
 
 /// Atomic keys: linearizable values of up to 1 MiB, in a key space of their own within each bucket.
@@ -33,6 +34,11 @@ struct AtomicOptions {
   /// put if absent: while the key has another value, this one waits so long, at most a minute, to become its next.
   std::chrono::milliseconds queue{};
   std::optional<std::string> if_value{};  ///< remove: only with this value, which also leaves the key's queue
+
+  using Bindings =
+      BoundMembers<&AtomicOptions::bucket, &AtomicOptions::if_version, &AtomicOptions::if_absent, &AtomicOptions::ttl,
+                   &AtomicOptions::keep_ttl, &AtomicOptions::timeout, &AtomicOptions::request_id, &AtomicOptions::stop,
+                   &AtomicOptions::retry_age, &AtomicOptions::queue, &AtomicOptions::if_value>;
 };
 
 /// Redis clients can store collections in atomic keys. This library writes only strings.
@@ -46,6 +52,8 @@ struct AtomicValue {
   AtomicType type{};                ///< of a collection, `value` is the stored form (docs/protocol.md)
 
   bool found() const { return version != 0; }
+
+  using Bindings = BoundMembers<&AtomicValue::value, &AtomicValue::version, &AtomicValue::ttl, &AtomicValue::type>;
 };
 
 /// The result of a write. An applied put has the new version; one whose condition failed has the key's present state.
@@ -53,12 +61,18 @@ struct AtomicWritten : AtomicValue {
   bool applied{};
   bool other_kind{};           ///< a remove found no atomic key, but a plain key of that name, which remains
   std::uint64_t expires_ms{};  ///< the deadline behind `ttl`; only from the class Backup, since release 0.5.0
+
+  using Bindings =
+      BoundMembers<&AtomicWritten::value, &AtomicWritten::version, &AtomicWritten::ttl, &AtomicWritten::type,
+                   &AtomicWritten::applied, &AtomicWritten::other_kind, &AtomicWritten::expires_ms>;
 };
 
 struct AtomicCount {
   std::int64_t value{};  ///< directly after the addition
   std::uint64_t version{};
   std::chrono::milliseconds ttl{};
+
+  using Bindings = BoundMembers<&AtomicCount::value, &AtomicCount::version, &AtomicCount::ttl>;
 };
 
 struct AtomicItem : AtomicValue {
@@ -66,11 +80,16 @@ struct AtomicItem : AtomicValue {
   std::string bucket{};        ///< with ScanOptions::all_buckets
   std::uint64_t expires_ms{};  ///< the deadline in ms since 1970; zero: never
   std::string receipts{};      ///< with ScanOptions::receipts: the key's recent request ids, opaque, for a backup
+
+  using Bindings = BoundMembers<&AtomicItem::value, &AtomicItem::version, &AtomicItem::ttl, &AtomicItem::type,
+                                &AtomicItem::key, &AtomicItem::bucket, &AtomicItem::expires_ms, &AtomicItem::receipts>;
 };
 
 struct AtomicPage {
   std::vector<AtomicItem> items{};
   std::string cursor{};  ///< of the next page; empty after the last
+
+  using Bindings = BoundMembers<&AtomicPage::items, &AtomicPage::cursor>;
 };
 
 /// Thread-safe. The client must outlive it. Every call needs a majority of the key's replicas. Writes are retried until

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "starling/atomic.hpp"
+#include "starling/bindings.hpp"
 #include "starling/client.hpp"
 
 /// Access to keys as replicas store them, with their causal history. `kvcli backup` and `kvcli restore` use it.
@@ -16,16 +17,22 @@ struct StoredKey {
   std::string key;                  ///< bucket, a zero byte, and the key
   std::vector<std::string> states;  ///< the state in parts, for Backup::write() in this order
   std::uint32_t values{};           ///< number of values; 0: deleted
+
+  using Bindings = BoundMembers<&StoredKey::key, &StoredKey::states, &StoredKey::values>;
 };
 struct StoredPage {
   std::vector<StoredKey> items;
   std::string cursor;                 ///< of the next page; empty after the partition's last page
   std::vector<std::uint64_t> sums{};  ///< for each item, a hash of the ids of its values; none before release 0.5.0
   bool compressed{};                  ///< states may hold compressed values, which nodes before release 0.5.0 refuse
+
+  using Bindings = BoundMembers<&StoredPage::items, &StoredPage::cursor, &StoredPage::sums, &StoredPage::compressed>;
 };
 struct StoredState {
   std::vector<std::string> states;
   std::string context;  ///< for Backup::put()
+
+  using Bindings = BoundMembers<&StoredState::states, &StoredState::context>;
 };
 
 /// Thread-safe. The client must outlive it. Keys have the form of StoredKey::key.
@@ -35,6 +42,9 @@ class Backup {
   Backup(Client& client, std::uint32_t partitions) : client_(client), partitions_(partitions) {}
   /// Returns a copy whose write(), put() and rewind() store values uncompressed, whatever the bucket's setting.
   Backup uncompressed() const;
+  /// Returns a copy whose put_atomic() is the write with this number in a new session, which the key's receipts then
+  /// show. Zero: no session.
+  Backup numbered(std::uint64_t number) const;
 
   /// Reads a page of one partition, including deleted and internal keys. A complete backup also needs
   /// AtomicKeys::scan() and Buckets::list(). Without ReadOptions::r, a node of release 0.5.0 or later asks enough
@@ -55,7 +65,7 @@ class Backup {
   /// `keep_ttl` and `timeout` apply.
   void put_atomic(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then);
 
-  // Nodes before release 0.5.0 answer the next six with `unsupported`.
+  // Nodes before release 0.5.0 answer the next ones with `unsupported`.
 
   /// Returns an opaque summary of the partition from each replica read, by which an incremental backup finds changes.
   void summarize(std::uint32_t partition, const ReadOptions& options, Callback<std::vector<std::string>> then);
@@ -70,10 +80,16 @@ class Backup {
   void get_atomic(const AtomicItem& item, std::chrono::milliseconds timeout, Callback<AtomicWritten> then);
   /// Deletes the item's key.
   void remove_atomic(const AtomicItem& item, std::chrono::milliseconds timeout, Callback<AtomicWritten> then);
+  /// Does the same with the options `if_version` and `timeout`.
+  void remove_atomic_if(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then);
+  /// Returns the state of the item's key. Nodes of release 0.6.0 or later add its receipts.
+  void inspect_atomic(const AtomicItem& item, std::chrono::milliseconds timeout, Callback<AtomicItem> then);
 
   struct Rewind {
     std::uint32_t value{1};  ///< from 1 to StoredKey::values
     bool beside{};           ///< adds it as a sibling
+
+    using Bindings = BoundMembers<&Rewind::value, &Rewind::beside>;
   };
   /// Replaces the key's values by one value of a single-part state, unless the key is still in that state.
   void rewind(std::string_view key, std::string_view state, const Rewind& which, const WriteOptions& options,
@@ -83,6 +99,7 @@ class Backup {
   Client& client_;
   std::uint32_t partitions_;
   bool uncompressed_{};
+  std::uint64_t number_{};
 };
 
 }  // namespace starling::api

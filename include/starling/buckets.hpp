@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/client.hpp"
 
 /// The sizes of buckets, and their defaults for requests that do not name these options. `kvcli bucket` uses it.
@@ -19,6 +20,9 @@ struct BucketDefaults {
   std::optional<Level> r{};                        ///< Level(): as the node is configured
   std::optional<Level> w{};
   std::optional<bool> compress{};  ///< whether new values are compressed; lists omit the default, true
+
+  using Bindings = BoundMembers<&BucketDefaults::replace, &BucketDefaults::ttl, &BucketDefaults::r, &BucketDefaults::w,
+                                &BucketDefaults::compress>;
 };
 
 /// Sizes are approximate, include atomic keys and items, and count each key once for all its replicas.
@@ -28,11 +32,16 @@ struct BucketInfo {
   std::uint64_t bytes{};
   BucketDefaults defaults{};
   std::uint64_t items{};  ///< how many of `keys` are items of collections
+
+  using Bindings =
+      BoundMembers<&BucketInfo::name, &BucketInfo::keys, &BucketInfo::bytes, &BucketInfo::defaults, &BucketInfo::items>;
 };
 
 struct BucketList {
   std::vector<BucketInfo> buckets{};  ///< ordered by name
   std::string warning{};              ///< says why the list is incomplete; empty if it is complete
+
+  using Bindings = BoundMembers<&BucketList::buckets, &BucketList::warning>;
 };
 
 /// Thread-safe. The client must outlive it.

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/result.hpp"
 #include "starling/types.hpp"
 
@@ -35,15 +36,21 @@ class BulkWriter {
     std::uint64_t failed{};    ///< nothing happened
     std::uint64_t in_doubt{};  ///< may have been written
     std::uint64_t under_way{};
+
+    using Bindings = BoundMembers<&Progress::done, &Progress::failed, &Progress::in_doubt, &Progress::under_way>;
   };
   struct Unwritten {
     std::string key{};
     Error error{};
+
+    using Bindings = BoundMembers<&Unwritten::key, &Unwritten::error>;
   };
   struct Report {
     std::uint64_t done{};
     std::vector<Unwritten> failed{};
     std::vector<Unwritten> in_doubt{};
+
+    using Bindings = BoundMembers<&Report::done, &Report::failed, &Report::in_doubt>;
   };
 
   /// `options` apply to each write; the default timeout is 30 s. `bytes_max` bounds the keys and values in flight.

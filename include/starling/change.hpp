@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "starling/bindings.hpp"
+
 /// What Client::change() takes and gives back, and what Status tells of a change that is under way.
 /// docs/membership.md says when to ask for which.
 namespace starling::api {
@@ -35,6 +37,9 @@ struct Change {
   bool allow_skew{};
   bool skip_checks{};  ///< begins even if nodes lack space or memory, or other checks fail
   std::uint32_t replicas{};
+
+  using Bindings = BoundMembers<&Change::kind, &Change::nodes, &Change::dry_run, &Change::force, &Change::allow_skew,
+                                &Change::skip_checks, &Change::replicas>;
 };
 
 /// The result of Client::can_stop().
@@ -42,6 +47,8 @@ struct StopVerdict {
   bool safe{};
   std::string reason{};  ///< why it is not
   std::vector<std::string> warnings{};
+
+  using Bindings = BoundMembers<&StopVerdict::safe, &StopVerdict::reason, &StopVerdict::warnings>;
 };
 
 /// What a change moves.
@@ -52,6 +59,8 @@ struct ChangeReport {
     std::string to{};
     std::uint32_t partitions{};
     std::optional<std::uint64_t> bytes{};  ///< estimated; none: unknown
+
+    using Bindings = BoundMembers<&Move::from, &Move::to, &Move::partitions, &Move::bytes>;
   };
   /// In how many partitions' preference lists a node is.
   struct Load {
@@ -60,6 +69,8 @@ struct ChangeReport {
     std::string zone{};
     std::uint32_t before{};
     std::uint32_t after{};
+
+    using Bindings = BoundMembers<&Load::id, &Load::name, &Load::zone, &Load::before, &Load::after>;
   };
   std::uint64_t epoch{};            ///< of the ring that began it; of the present one for a dry run
   std::uint32_t moving{};           ///< partitions
@@ -74,6 +85,11 @@ struct ChangeReport {
   /// behind a network that is cut, and would end.
   std::vector<std::string> alive_lately{};
   std::vector<std::string> warnings{};  ///< what may not have been meant, in sentences
+
+  using Bindings = BoundMembers<&ChangeReport::epoch, &ChangeReport::moving, &ChangeReport::moves_least,
+                                &ChangeReport::further_changes, &ChangeReport::zones_before, &ChangeReport::zones_after,
+                                &ChangeReport::moves, &ChangeReport::loads, &ChangeReport::may_be_lost,
+                                &ChangeReport::alive_lately, &ChangeReport::warnings>;
 };
 
 /// How far the change that is under way has come.
@@ -87,6 +103,9 @@ struct ChangeStatus {
     std::uint64_t bytes{};
     std::vector<std::string> waits_for{};  ///< nodes that have what it needs, and do not answer
     bool silent{};                         ///< it has not reported since the change began
+
+    using Bindings = BoundMembers<&Newcomer::id, &Newcomer::arriving, &Newcomer::arrived, &Newcomer::rows,
+                                  &Newcomer::bytes, &Newcomer::waits_for, &Newcomer::silent>;
   };
   std::string stage{};     ///< "read_old": writes go to old and new owners, reads to the old; then "read_new"
   std::uint32_t moving{};  ///< partitions
@@ -94,6 +113,9 @@ struct ChangeStatus {
   std::vector<std::string> joining{};
   std::vector<std::string> leaving{};
   std::vector<Newcomer> newcomers{};
+
+  using Bindings = BoundMembers<&ChangeStatus::stage, &ChangeStatus::moving, &ChangeStatus::since,
+                                &ChangeStatus::joining, &ChangeStatus::leaving, &ChangeStatus::newcomers>;
 };
 
 /// The result of a change of users, or of Client::finish_upgrade().
@@ -101,6 +123,8 @@ struct PolicyReport {
   std::uint64_t epoch{};               ///< of a ring that has the change
   bool changed{};                      ///< false if the cluster had it already
   std::vector<std::string> unaware{};  ///< names of the members that have not confirmed it; they learn it on contact
+
+  using Bindings = BoundMembers<&PolicyReport::epoch, &PolicyReport::changed, &PolicyReport::unaware>;
 };
 
 /// A node that would like to join, and waits for an operator or for the change before it.
@@ -108,6 +132,8 @@ struct WaitingJoiner {
   std::string id{};
   std::string name{};
   std::string peer_address{};
+
+  using Bindings = BoundMembers<&WaitingJoiner::id, &WaitingJoiner::name, &WaitingJoiner::peer_address>;
 };
 
 }  // namespace starling::api

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/bulk.hpp"
 #include "starling/event.hpp"
 #include "starling/large.hpp"
@@ -30,9 +31,12 @@
 /// docs/examples/example.cpp is the longer tour.
 namespace starling::api {
 
+/// Parses a duration as settings and flags write it, such as "500ms", "7d" or "1h30m".
+Result<std::chrono::milliseconds> parse_duration(std::string_view text);
+
 struct ClientOptions {
-  /// Where to begin: "host:port" of the client port of one or more nodes. The others are learnt
-  /// from the first that answers.
+  /// Where to begin: the client addresses of one or more nodes, such as "db-1:4701", "db-1" or "db-1,db-2". The
+  /// others are learnt from the first that answers.
   std::vector<std::string> nodes{};
   /// The deadline of a call that names none: everything, retries included, ends within it.
   std::chrono::milliseconds timeout{5000};
@@ -50,17 +54,22 @@ struct ClientOptions {
   /// Hears of connections, repetitions, rings and the end of each call, for logs and metrics. In the client's own
   /// thread, with the rules for callbacks.
   std::function<void(const of_client::Event&)> on_event{};
-  /// The path of a login file, which a secured cluster requires. With a login the client speaks only TLS. The file is
-  /// read again for each new connection. Set at most one of `login`, `login_text` and `cluster_key`; with none, the
-  /// environment variable STARLING_LOGIN names the file.
+  /// The path or the content of a login file, which a secured cluster requires. With a login the client speaks only
+  /// TLS. A file is read again for each new connection. Set at most one of `login`, `login_text` and `cluster_key`;
+  /// with none, the environment variable STARLING_LOGIN applies.
   std::string login{};
   /// The contents of a login file, for programs that keep it in a secret store.
   std::string login_text{};
-  /// The path of the cluster's key file, which logs in as an administrator.
+  /// The path or the content of the cluster's key file, which logs in as an administrator.
   std::string cluster_key{};
   /// The zone that this program runs in, as the nodes' `node.zone` names it. Calls prefer its nodes and fail over to
   /// others. If unset, the environment variable STARLING_ZONE names it; if empty, no zone is preferred.
   std::optional<std::string> zone{};
+
+  using Bindings = BoundMembers<&ClientOptions::nodes, &ClientOptions::timeout, &ClientOptions::attempt_timeout,
+                                &ClientOptions::calls_max, &ClientOptions::fail_fast, &ClientOptions::name,
+                                &ClientOptions::cluster, &ClientOptions::on_event, &ClientOptions::login,
+                                &ClientOptions::login_text, &ClientOptions::cluster_key, &ClientOptions::zone>;
 };
 
 /// A connection to a cluster. One is enough for a whole program: every member may be called from
@@ -245,6 +254,7 @@ class Client {
   friend of_client::BulkWriter;
   friend of_client::Collection;
   friend class Lock;
+  friend class SessionWrites;
   friend class Upload;
   friend class Users;
   struct Impl;

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/client.hpp"
 #include "starling/sort_key.hpp"
 #include "starling/watch.hpp"
@@ -40,6 +41,11 @@ struct QueryOptions {
   Level r{};
   std::chrono::milliseconds timeout{};  ///< of one page; zero: the client's default
   std::stop_token stop{};               ///< ends the call early, as its timeout would
+
+  using Bindings =
+      BoundMembers<&QueryOptions::bucket, &QueryOptions::prefix, &QueryOptions::start, &QueryOptions::end,
+                   &QueryOptions::reverse, &QueryOptions::limit, &QueryOptions::cursor, &QueryOptions::keys_only,
+                   &QueryOptions::versions, &QueryOptions::r, &QueryOptions::timeout, &QueryOptions::stop>;
 };
 
 /// For count() and remove_range(). The range is given as in QueryOptions.
@@ -53,6 +59,10 @@ struct RangeOptions {
   std::chrono::milliseconds timeout{};  ///< of each request; a large range takes several
   std::stop_token stop{};
   std::function<void(std::uint64_t)> on_progress{};  ///< receives the number of items so far, on the caller's thread
+
+  using Bindings = BoundMembers<&RangeOptions::bucket, &RangeOptions::prefix, &RangeOptions::start, &RangeOptions::end,
+                                &RangeOptions::r, &RangeOptions::w, &RangeOptions::timeout, &RangeOptions::stop,
+                                &RangeOptions::on_progress>;
 };
 
 /// For changes() and watch(). Members without a comment are those of QueryOptions.
@@ -69,6 +79,11 @@ struct ItemWatchOptions {
   Level r{};
   std::chrono::milliseconds timeout{};  ///< how long one request waits: 30 s by default, and at most a minute
   std::stop_token stop{};
+
+  using Bindings = BoundMembers<&ItemWatchOptions::bucket, &ItemWatchOptions::prefix, &ItemWatchOptions::start,
+                                &ItemWatchOptions::end, &ItemWatchOptions::position, &ItemWatchOptions::from_now,
+                                &ItemWatchOptions::limit, &ItemWatchOptions::keys_only, &ItemWatchOptions::versions,
+                                &ItemWatchOptions::r, &ItemWatchOptions::timeout, &ItemWatchOptions::stop>;
 };
 
 /// The present state of changed items, in the order of their sort keys. An item may be delivered again, and its
@@ -77,6 +92,8 @@ struct ItemChanges {
   std::vector<ScanItem> items{};  ///< see ScanItem::deleted
   std::string position{};         ///< opaque bytes; save them after handling `items`, to resume through any node
   bool more{};                    ///< a part of the range is still to be looked at, so no items does not mean no change
+
+  using Bindings = BoundMembers<&ItemChanges::items, &ItemChanges::position, &ItemChanges::more>;
 };
 
 class ItemQuery;

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "starling/bindings.hpp"
+
 namespace starling::api::of_client {
 
 /// An event for ClientOptions::on_event. Its strings are valid until the listener returns.
@@ -24,6 +26,9 @@ struct Event {
   std::uint32_t attempts{};
   std::chrono::microseconds took{};
   bool in_doubt{};  ///< of `repeated`: the failed attempt may have been applied
+
+  using Bindings = BoundMembers<&Event::kind, &Event::node, &Event::method, &Event::what, &Event::attempts,
+                                &Event::took, &Event::in_doubt>;
 };
 
 }  // namespace starling::api::of_client

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/result.hpp"
 
 /// Streams values of any size without holding them in memory:
@@ -57,12 +58,17 @@ struct AnyValue {
   std::uint64_t expires_ms{};       ///< only in a scan: the deadline in ms since 1970; zero: never
 
   bool is_large() const { return !handle.empty(); }
+
+  using Bindings = BoundMembers<&AnyValue::size, &AnyValue::bytes, &AnyValue::handle, &AnyValue::content_type,
+                                &AnyValue::ttl, &AnyValue::expires_ms>;
 };
 
 /// A byte range of a value, by default all of it.
 struct Range {
   std::uint64_t from{};
   std::uint64_t length{std::numeric_limits<std::uint64_t>::max()};  ///< clipped to the end of the value
+
+  using Bindings = BoundMembers<&Range::from, &Range::length>;
 };
 
 /// Writes a value in pieces. It becomes visible atomically with commit(). write() blocks while too many pieces are in

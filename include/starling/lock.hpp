@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "starling/bindings.hpp"
 #include "starling/client.hpp"
 
 namespace starling::api {
@@ -24,7 +25,11 @@ struct LockOptions {
   /// zero, a job that several hosts start within this time runs once.
   std::chrono::milliseconds min_hold{};
   /// Called on the acquiring thread when the wait begins or its reason changes. `timed_out` means another holder.
+  /// Without it, an outage that outlasts the client's timeout is reported on standard error.
   std::function<void(const Error& reason)> on_wait{};
+
+  using Bindings = BoundMembers<&LockOptions::bucket, &LockOptions::ttl, &LockOptions::wait, &LockOptions::stop,
+                                &LockOptions::min_hold, &LockOptions::on_wait>;
 };
 
 /// A cluster-wide lock with a lease, stored as the atomic key of its name:

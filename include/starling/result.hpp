@@ -16,6 +16,8 @@
 #include <expected>
 #endif
 
+#include "starling/bindings.hpp"
+
 /// How a call ends. There are three outcomes and they are never blurred:
 ///
 /// - **done**: the Result holds a value;
@@ -57,6 +59,8 @@ struct Error {
   Outcome outcome{Outcome::refused};
   std::string message{};             ///< a sentence for people that says what to do
   std::vector<std::string> acked{};  ///< for in_doubt: the ids of the nodes known to have the write
+
+  using Bindings = BoundMembers<&Error::code, &Error::outcome, &Error::message, &Error::acked>;
 };
 
 /// A value, or the Error that came instead. It is what std::expected<T, Error> is to C++23, and each converts to the

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "starling/bindings.hpp"
 #include "starling/client.hpp"
 
 /// The users of a cluster and their permissions. `kvcli user` uses it.
@@ -24,6 +25,8 @@ struct Grants {
   bool write_all{};
   std::set<std::string> roles{};  ///< "monitor", "backup", "admin"
   friend bool operator==(const Grants&, const Grants&) = default;
+
+  using Bindings = BoundMembers<&Grants::read, &Grants::write, &Grants::read_all, &Grants::write_all, &Grants::roles>;
 };
 
 struct User {
@@ -45,11 +48,17 @@ struct User {
     };
     return settings(a) == settings(b);
   }
+
+  using Bindings =
+      BoundMembers<&User::name, &User::grants, &User::token_hash, &User::previous_token_hash, &User::expires_ms,
+                   &User::previous_expires_ms, &User::last_used_ms, &User::previous_last_used_ms>;
 };
 
 struct UserList {
   std::vector<User> users{};
   std::vector<std::string> unreported{};  ///< members that may know of later uses: down, or of an older release
+
+  using Bindings = BoundMembers<&UserList::users, &UserList::unreported>;
 };
 
 /// Thread-safe. The client must outlive it. Changes need the role admin and a majority of the members, and can end in

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "starling/atomic.hpp"
+#include "starling/bindings.hpp"
 
 namespace starling::api {
 
@@ -45,6 +46,8 @@ struct WatchOptions {
   std::string bucket{};                    ///< empty: the default bucket
   std::optional<std::uint64_t> version{};  ///< the version that the caller knows; unset: begin with the present state
   std::stop_token stop{};                  ///< ends the watch
+
+  using Bindings = BoundMembers<&WatchOptions::bucket, &WatchOptions::version, &WatchOptions::stop>;
 };
 
 /// The successive states of an atomic key, including its absence. States between two steps are skipped.

@@ -3,3 +3,5 @@
 test('golden bytes',
   executable('golden', 'messages_test.cpp', 'records_test.cpp', dependencies: [node, storage, fmt, test_main]),
   env: {'GOLDEN': meson.current_source_dir()}, suite: ['unit', 'wire'])
+
+test('bindings of the public structs', find_program('bindings_test.py'), suite: ['unit', 'client'])
