@@ -52,6 +52,8 @@ Result<> Node::check_users(Instant now, WallTime wall) const {
   return rooms_->config.users_stale_after && !policy().users.empty() ? users_unconfirmed() : Result<>();
 }
 
+bool Node::is_admitted() const { return !rooms_->cluster || rooms_->cluster->votes.admitted(); }
+
 Result<> Node::check_quorums() const {
   if (rooms_->life != Rooms::Life::ready)
     return fail(ErrorCode::not_ready, "this node cannot serve: " + rooms_->waiting());

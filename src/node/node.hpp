@@ -55,6 +55,8 @@ class Node {
   Result<> check_users(Instant now, WallTime wall) const;
   /// Fails unless this node serves, and reaches a quorum for at least half of the keys.
   Result<> check_quorums() const;
+  /// Returns false while this member has lost state, and the others have not admitted its new incarnation.
+  bool is_admitted() const;
   void note_token_use(const TokenHash& token, WallTime wall);
 
   /// Returns the configuration, with the changes taken over since the start.

@@ -73,7 +73,8 @@ void AtomicWorkload::start(Instant until) {
 /// Clients act in common bursts, so that few operations make many conflicts.
 void AtomicWorkload::schedule(std::size_t client) {
   const Duration to_burst = period_ - world_.now().since_start % period_;
-  const Duration pause = (random_.chance(1, 4) ? 0ns : to_burst) + 1us * (1 + random_.below(3000));
+  const Duration jitter = 1us * (1 + random_.below(3000));  // one draw per expression: compilers differ in their order
+  const Duration pause = (random_.chance(1, 4) ? 0ns : to_burst) + jitter;
   world_.agenda().after(pause, [this, client] {
     if (world_.now() >= until_) {
       --active_;

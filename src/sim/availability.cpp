@@ -51,7 +51,8 @@ class Replicas {
     if (!conditions_.founded(started()) && !conditions_.prompt(started())) return false;
     return std::ranges::all_of(ring_.write_lists(partition_), [&](std::span<const NodeId> list) {
       return has_quorum(list, Op::Strength::majority, [&](HostIndex host) {
-        return conditions_.reads(host, partition_, started()) && conditions_.has_space(host, started());
+        return conditions_.reads(host, partition_, started()) && conditions_.has_space(host, started()) &&
+               !conditions_.awaits_admission(host, started());
       });
     });
   }

@@ -1,6 +1,7 @@
 #include "sim/conditions.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace starling::sim {
 
@@ -10,6 +11,8 @@ namespace {
 constexpr Duration delay_max = 50ms;
 /// A node probes one member's clock per second.
 constexpr Duration clocks_heard_within = 10s;
+/// A node ignores a slower probe of a clock.
+constexpr Duration probe_max = 1s;
 
 std::pair<HostIndex, HostIndex> in_order(HostIndex a, HostIndex b) { return std::minmax(a, b); }
 
@@ -42,7 +45,10 @@ void Conditions::poll() {
   founded_ = std::min(founded_, world_.now());
   poll_machines();
   poll_network();
+  poll_admissions();
   poll_clocks();
+  poll_uncertainty();
+  poll_calm();
   polled_ = world_.now();
 }
 
@@ -98,6 +104,23 @@ void Conditions::poll_network() {
   prompt_.see(prompt, now);
 }
 
+void Conditions::poll_admissions() {
+  const Instant now = world_.now();
+  for (HostIndex host = 0; host < world_.hosts(); ++host) {
+    bool may_vote = world_.host(host).is_admitted() || !ring_of(host);
+    if (!may_vote) {
+      const std::vector<NodeId> voters = ring_of(host)->voters();
+      const auto helps = [&](NodeId node) {
+        const auto other = host_of(node);
+        return other && other != host && is(*other, Machine::serving, now) && has_space(*other, now) &&
+               are(host, *other, Way::open, now);
+      };
+      may_vote = 2 * std::ranges::count_if(voters, helps) > std::ssize(voters) - 1;
+    }
+    machine(host).may_vote.see(may_vote, now);
+  }
+}
+
 std::vector<HostIndex> Conditions::clocks_heard_by(HostIndex host) const {
   const Instant since = world_.now() - clocks_heard_within;
   const auto answers = [&](HostIndex one) { return is(one, Machine::serving, since) || is(one, Machine::slow, since); };
@@ -110,42 +133,81 @@ std::vector<HostIndex> Conditions::clocks_heard_by(HostIndex host) const {
   return heard;
 }
 
-void Conditions::poll_clocks() {
-  const Instant now = world_.now();
+std::vector<HostIndex> Conditions::members() const {
   std::vector<HostIndex> members;
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     if (world_.host(host).up() && ring_of(host)) members.push_back(host);
-  Clocks::Fault fault{.kind = Exemption::two_clocks, .since = polled_, .until = now};
+  return members;
+}
+
+bool Conditions::is_heard_by_all(HostIndex host) const {
+  return std::ranges::all_of(members(), [&](HostIndex other) {
+    return other == host || !ring_of(other)->find(world_.host(host).id()) ||
+           std::ranges::count(clocks_heard_by(other), host) > 0;
+  });
+}
+
+void Conditions::add_clock_fault(Exemption kind, Duration error) {
+  const auto latest = clocks_.faults | std::views::reverse;
+  const auto last = std::ranges::find(latest, kind, &Clocks::Fault::kind);
+  if (last != latest.end() && last->until == polled_ && last->error == error)
+    last->until = world_.now();
+  else
+    clocks_.faults.push_back({kind, polled_, world_.now(), error});
+}
+
+void Conditions::poll_clocks() {
+  const Instant now = world_.now();
   std::size_t wrong = 0;
-  // A probe may take a second, both when a deadline is set and when it is tested.
-  clocks_.uncertainty = 2s;
+  Duration error{};
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     const Clock& clock = world_.host(host).clock();
-    if (clock.ever_drifted()) clocks_.uncertainty = 4s;
     Seen& seen = machine(host);
-    const auto has_heard = [&](HostIndex other) {
-      return other == host || !ring_of(other)->find(world_.host(host).id()) ||
-             std::ranges::count(clocks_heard_by(other), host) > 0;
-    };
     seen.clock_misleads |= clock.offset() != 0s;
     if (seen.clock_misleads && seen.clock_is_right.has_been(true, now - clocks_heard_within))
-      seen.clock_misleads = !std::ranges::all_of(members, has_heard);
+      seen.clock_misleads = !is_heard_by_all(host);
     if (!seen.clock_misleads || !world_.host(host).has_run()) continue;
     wrong += clock.ever_drifted() ? 2 : 1;  // a node checks its wall clock against its timer
-    fault.error = std::max<Duration>(fault.error, clock.largest_offset());
+    error = std::max<Duration>(error, clock.largest_offset());
   }
   const auto is_alone = [&](HostIndex host) { return ring_of(host)->voters().size() == 1; };
   const auto hears_two = [&](HostIndex host) { return clocks_heard_by(host).size() >= 2; };
-  const bool outvoted = wrong == 0 || (wrong == 1 && std::ranges::all_of(members, hears_two));
+  const bool outvoted = wrong == 0 || (wrong == 1 && std::ranges::all_of(members(), hears_two));
   outvoted_.see(outvoted, now);
   if (outvoted) return;
-  if (wrong > 1 || std::ranges::any_of(members, is_alone)) fault.kind = Exemption::wrong_clocks;
-  auto& faults = clocks_.faults;
-  if (!faults.empty() && faults.back().until == polled_ && faults.back().kind == fault.kind &&
-      faults.back().error == fault.error)
-    faults.back().until = now;
-  else
-    faults.push_back(fault);
+  const bool shortens = wrong > 1 || std::ranges::any_of(members(), is_alone);
+  add_clock_fault(shortens ? Exemption::wrong_clocks : Exemption::two_clocks, error);
+}
+
+/// A node knows another's clock to within the round trip of a probe, and goes by that until a later probe is answered.
+void Conditions::poll_uncertainty() {
+  const Instant now = world_.now();
+  const auto hosts = std::views::iota(HostIndex{0}, world_.hosts());
+  timers_are_right_.see(std::ranges::all_of(hosts, [&](HostIndex one) { return world_.host(one).clock().is_right(); }),
+                        now);
+  const auto update = [&](bool& in_use, const TimedState<bool>& is_good) {
+    in_use |= !is_good.has_been(true, polled_);
+    if (in_use && is_good.has_been(true, now - clocks_heard_within))
+      in_use = !std::ranges::all_of(hosts, [&](HostIndex one) { return is_heard_by_all(one); });
+  };
+  update(probes_were_slow_, prompt_);
+  update(timers_drifted_, timers_are_right_);
+  clocks_.uncertainty = 4 * delay_max;  // a round trip when a deadline is set, and one when it is tested
+  const Duration error = (probes_were_slow_ ? probe_max - 2 * delay_max : 0s) + (timers_drifted_ ? probe_max : 0s);
+  if (error > 0s) add_clock_fault(Exemption::clock_uncertainty, error);
+}
+
+void Conditions::poll_calm() {
+  const auto is_well = [&](const ring::Member& member) {
+    const auto host = host_of(member.id);
+    return host && is(*host, Machine::serving, polled_) && has_space(*host, polled_) &&
+           machines_.at(*host).unread.has_been({}, polled_);
+  };
+  const auto sees_all_well = [&](HostIndex host) { return std::ranges::all_of(ring_of(host)->members(), is_well); };
+  const std::vector<HostIndex> hosts = members();
+  is_calm_.see(prompt(polled_) && nothing_moved(polled_) && !hosts.empty() && std::ranges::all_of(hosts, sees_all_well),
+               world_.now());
+  if (is_calm_.has_been(true, polled_)) calm_.add(polled_, world_.now());
 }
 
 Conditions::Machine Conditions::condition_of(HostIndex index) {
@@ -195,8 +257,9 @@ void Conditions::on_fault(FaultKind kind) {
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     unnoticed_ |= silences && world_.host(host).hello().newest == wire::oldest_version;
   if (kind == FaultKind::wall_jump) outvoted_.disturb(world_.now() + 2 * delay_max);  // it compares its clock anew
-  if (kind == FaultKind::broken_connections || kind == FaultKind::forgotten_connections)
-    for (auto& [hosts, way] : ways_) way.disturb(world_.now());
+  if (kind != FaultKind::broken_connections && kind != FaultKind::forgotten_connections) return;
+  for (auto& [hosts, way] : ways_) way.disturb(world_.now());
+  is_calm_.disturb(world_.now() + clocks_heard_within);  // until the nodes have reconnected
 }
 
 bool Conditions::is(HostIndex host, Machine condition, Instant since) const {

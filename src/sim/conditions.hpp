@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "ring/ring.hpp"
+#include "sim/check/calm.hpp"
 #include "sim/check/clocks.hpp"
 #include "sim/fault.hpp"
 #include "sim/moves.hpp"
@@ -77,11 +78,16 @@ class Conditions {
   std::vector<const ring::Ring*> rings_of(HostIndex host, Instant since) const;
   /// Returns whether the host has served reads of the partition since then.
   bool reads(HostIndex host, PartitionId partition, Instant since) const;
+  /// Returns whether the host has, at some time since then, had lost votes and too few other members to admit it.
+  bool awaits_admission(HostIndex host, Instant since) const {
+    return !machines_.at(host).may_vote.has_been(true, since);
+  }
   /// Returns the machine that has this identity, and of a node and its copy the running one.
   std::optional<HostIndex> host_of(NodeId node) const;
 
   /// Returns the times at which wrong clocks may have moved deadlines.
   const Clocks& clocks() const { return clocks_; }
+  const Calm& calm() const { return calm_; }
   /// Returns whether a node may have known fewer than three right clocks, or than all, at some time since then.
   bool lacks_clocks(Instant since) const { return !outvoted_.has_been(true, since); }
 
@@ -93,6 +99,7 @@ class Conditions {
     TimedState<bool> refuses;  ///< from a write that found no space until a check finds some
     TimedState<bool> disk_works;
     std::map<HostIndex, TimedState<bool>> informs;  ///< false while its report of a hanging disk is held back
+    TimedState<bool> may_vote;                      ///< it is admitted, or reaches the members that can admit it
     TimedState<bool> clock_is_right;
     bool clock_misleads{};  ///< a node may go by a wrong reading of it
     TimedState<std::vector<PartitionId>> unread;
@@ -106,7 +113,16 @@ class Conditions {
   Way way(HostIndex from, HostIndex to);
   void poll_machines();
   void poll_network();
+  void poll_admissions();
   void poll_clocks();
+  void poll_uncertainty();
+  void poll_calm();
+  /// Returns the running hosts that have a ring.
+  std::vector<HostIndex> members() const;
+  /// Returns whether every member has had the time to hear the host's present clock.
+  bool is_heard_by_all(HostIndex host) const;
+  /// Records a fault of the clocks since the last poll.
+  void add_clock_fault(Exemption kind, Duration error);
   /// Returns the other members of its ring whose present clock the host has had the time to hear.
   std::vector<HostIndex> clocks_heard_by(HostIndex host) const;
 
@@ -121,6 +137,11 @@ class Conditions {
   TimedState<Epoch> newest_move_;
   TimedState<bool> outvoted_;
   Clocks clocks_;
+  bool probes_were_slow_{};  ///< a node may still go by such a probe
+  bool timers_drifted_{};    ///< likewise
+  TimedState<bool> timers_are_right_;
+  TimedState<bool> is_calm_;
+  Calm calm_;
   Instant founded_{unbounded};
   Instant polled_;
   bool unnoticed_{};  ///< connections may stay silent for the whole run

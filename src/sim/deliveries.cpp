@@ -1,6 +1,6 @@
 #include "sim/deliveries.hpp"
 
-#include <algorithm>
+#include <iterator>
 
 #include "sim/keys.hpp"
 
@@ -9,8 +9,11 @@ namespace starling::sim {
 void Deliveries::on_committed(HostIndex host, const storage::Command& command, const Result<storage::Answer>& answer,
                               Instant now) {
   if (!answer) return;
-  if (const auto* keep = std::get_if<storage::KeepPayload>(&command))
-    keys_[keep->key].kept[{host, keep->target}] = false;
+  if (const auto* keep = std::get_if<storage::KeepPayload>(&command)) {
+    Key& key = keys_[keep->key];
+    if (key.kept.empty()) key.waiting[now] = unbounded;
+    key.kept[{host, keep->target}] = false;
+  }
   if (const auto* list = std::get_if<storage::ListHints>(&command)) {
     for (const auto& hint : std::get<storage::ListHintsAnswer>(*answer).hints) {
       auto& kept = keys_[hint.key].kept;
@@ -23,7 +26,7 @@ void Deliveries::on_committed(HostIndex host, const storage::Command& command, c
       const auto payload = key.kept.find({host, settle->target});
       if (payload == key.kept.end() || !payload->second) continue;
       key.kept.erase(payload);
-      if (key.kept.empty()) key.drained.push_back(now);
+      if (key.kept.empty()) key.waiting.rbegin()->second = now;
     }
   }
 }
@@ -32,8 +35,9 @@ void Deliveries::annotate(History& history) const {
   for (Op& op : history.ops) {
     const auto key = op.stood_in ? keys_.find(plain_key(op.key)) : keys_.end();
     if (key == keys_.end()) continue;
-    const auto drained = std::ranges::lower_bound(key->second.drained, op.ended);
-    if (drained != key->second.drained.end()) op.delivered = *drained;
+    const auto& waiting = key->second.waiting;
+    if (const auto next = waiting.upper_bound(op.ended); next != waiting.begin())
+      op.delivered = std::prev(next)->second;
   }
 }
 

@@ -21,7 +21,7 @@ class Deliveries {
   struct Key {
     /// By fallback node and target: whether the payload was listed for delivery since it last changed.
     std::map<std::pair<HostIndex, NodeId>, bool> kept;
-    std::vector<Instant> drained;  ///< when the last payload was delivered
+    std::map<Instant, Instant> waiting;  ///< from each time that a first payload was kept, until the last was delivered
   };
 
   std::map<ring::Key, Key> keys_;

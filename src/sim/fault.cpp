@@ -44,6 +44,7 @@ std::string_view name_of(FaultKind kind) {
     case FaultKind::replace: return "replace";
     case FaultKind::abort_change: return "abort_change";
     case FaultKind::ambush: return "ambush";
+    case FaultKind::replica_count: return "replica_count";
   }
   return "";
 }

@@ -56,8 +56,9 @@ enum class FaultKind : std::uint8_t {
   replace,
   abort_change,
   ambush,
+  replica_count,
 };
-inline constexpr std::size_t fault_kinds = static_cast<std::size_t>(FaultKind::ambush) + 1;
+inline constexpr std::size_t fault_kinds = static_cast<std::size_t>(FaultKind::replica_count) + 1;
 
 std::string_view name_of(FaultKind kind);  ///< "one_way_partition"
 

@@ -55,7 +55,7 @@ constexpr std::pair<FaultKind, Drawer> order_drawers[] = {
     {FaultKind::abort_change, abort_change},
     {FaultKind::ambush, ambush},
 };
-static_assert(std::size(drawers) + std::size(order_drawers) == fault_kinds);
+static_assert(std::size(drawers) + std::size(order_drawers) + 1 == fault_kinds);  // and replica_count
 
 /// What a machine has acknowledged goes.
 bool forgets(FaultKind kind) {
@@ -114,6 +114,7 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
     const bool by_damage = random.chance(1, 3);
     add(by_damage ? FaultKind::corrupt_block : FaultKind::restore, by_damage ? corrupt_block : restore, ordered);
   }
+  if (terrain.changes_replica_count) add(FaultKind::replica_count, replica_count);
   std::vector<Fault> in_order;
   for (auto& [begins, fault] : faults) in_order.push_back(std::move(fault));
   return in_order;

@@ -18,6 +18,7 @@ struct Terrain {
   std::vector<HostIndex> reserves{};  ///< machines that may join; none: nobody asks for another ring
   std::vector<HostIndex> leavers{};   ///< those that may leave
   bool loses_state{};                 ///< the forgetful one does for certain
+  bool changes_replica_count{};
 };
 
 /// Faults for so long from then on, in the order in which they begin. Each seed leaves most kinds

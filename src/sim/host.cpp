@@ -35,6 +35,7 @@ struct CarryOut {
   void operator()(port::Halt&& effect) { host.halted_ = std::move(effect); }
   void operator()(port::Notice&& effect) {
     host.notices_[effect.kind] += effect.times;
+    if (host.on_notice) host.on_notice(effect);
     if (effect.kind == port::NoticeKind::ring_adopted && host.on_ring_adopted) host.on_ring_adopted();
   }
 };

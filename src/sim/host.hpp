@@ -77,6 +77,7 @@ class Host final : public Endpoint {
   /// Returns null while the process is down.
   const ring::Policy* policy() const { return node_ ? &node_->policy() : nullptr; }
   /// Fails if the process, which must be up, serves no users now.
+  bool is_admitted() const { return !node_ || node_->is_admitted(); }
   Result<> check_users() const { return node_->check_users(clock_.now(), clock_.wall()); }
   /// Returns when this process, once ready, was first sent a ring of this epoch or a later one.
   std::optional<Instant> told_of(Epoch epoch) const;
@@ -94,6 +95,7 @@ class Host final : public Endpoint {
   /// A process has started, with what the directory knew; and it goes by the ring that it has saved.
   std::function<void(const storage::BootRecord&)> on_started;
   std::function<void()> on_ring_adopted;
+  std::function<void(const port::Notice&)> on_notice;
   /// Selects messages that never arrive, for a history that depends on which news comes first.
   std::function<bool(const wire::Message&)> misses;
 

@@ -134,6 +134,21 @@ Fault abort_change(const Draw& draw) {
           .end = ordering(other, Kind::abort, {})};
 }
 
+Fault replica_count(const Draw& draw) {
+  const auto setting = [](HostIndex at, std::uint32_t replicas) {
+    return [=](World& world) {
+      administer(world.host(at), "cluster.replicas",
+                 port::ChangeRequest{.kind = Kind::replicas, .timeout = patience, .replicas = replicas});
+    };
+  };
+  const HostIndex other = draw.another_host();
+  const std::uint32_t first = 3 + draw.up_to(2U), second = 2 + draw.up_to(3U);
+  return {.what = fmt::format("n{} is asked for {} replicas", draw.host, first),
+          .mended = fmt::format("n{} is asked for {} replicas", other, second),
+          .begin = setting(draw.host, first),
+          .end = setting(other, second)};
+}
+
 Fault ambush(const Draw& draw) {
   constexpr Fault (*kinds[])(const Draw&) = {partition, partition,    isolation, one_way_partition,
                                              kill,      clogged_link, freeze,    blackout};

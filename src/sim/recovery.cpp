@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sim/rings.hpp"
 #include "sim/settling.hpp"
 
 namespace starling::sim {
@@ -68,8 +69,18 @@ bool Recovery::converge() {
                            [](const Violation& violation) { return violation.rule == "trees"; });
       return true;
     }
-    if (world_.now() >= end) return false;
+    if (world_.now() >= end) return resolve_two_rings() && converge();
   }
+}
+
+/// Follows the advice of the status, once. Nodes whose rings disagree on a partition exchange none of its keys.
+bool Recovery::resolve_two_rings() {
+  for (HostIndex host = 0; host < world_.hosts() && !has_resolved_rings_; ++host) {
+    if (!world_.host(host).ready() || world_.host(host).noticed(port::NoticeKind::rings_conflict) == 0) continue;
+    has_resolved_rings_ = true;
+    return world_.ask(host, forced_removal_of_the_lost(world_, *ring_at(world_, host))).has_value();
+  }
+  return false;
 }
 
 bool Recovery::write_everything() {

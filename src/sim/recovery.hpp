@@ -35,6 +35,7 @@ class Recovery {
   bool find_each_other();
   bool read_everything();
   bool converge();
+  bool resolve_two_rings();
   bool write_everything();
   Op::Strength strongest(std::size_t key);
   bool insist(const std::function<OpId(HostIndex)>& operation);
@@ -48,6 +49,7 @@ class Recovery {
   const History& history_;
   RecoveryConfig config_;
   std::vector<Violation> violations_;
+  bool has_resolved_rings_{};
 };
 
 }  // namespace starling::sim

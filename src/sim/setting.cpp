@@ -25,6 +25,9 @@ constexpr std::size_t sizes[] = {1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5,
 Setting::Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingChanges wanted, bool always_backups,
                  bool data_model)
     : hosts(founders.value_or(sizes[Random(~seed * 41).below(std::size(sizes))])) {
+  // The rarest failures need lost state where the two other nodes are the only majority.
+  loses_state = hosts == 3 && Random(~seed * 79).chance(1, 3);
+  data_model |= loses_state;
   Random random(~seed);
   if (random.chance(1, 6)) slowness = 4;
   if (random.chance(1, 2)) node.gossip = membership::Profile::local();
@@ -36,6 +39,7 @@ Setting::Setting(std::uint64_t seed, std::optional<std::size_t> founders, RingCh
   node.repair.interval = 10s;
   node.repair.settle = 1s;
   if (ring_changes) draw_changes(random);
+  changes_replica_count = ring_changes && Random(~seed * 83).chance(1, 3);
   if (random.chance(1, 3) && !data_model) node.speaks = wire::oldest_version;
   if (!ring_changes && random.chance(1, 4)) goes_on = went_on;
   if (Random(~seed * 5).chance(1, 3)) sending = storage::Sending::before_sync;

@@ -31,11 +31,13 @@ struct Setting {
   int slowness = 1;   ///< so many times more time for as many operations: enough for nodes to be given up
   bool supervised{};  ///< who stops by itself is started again
   bool ring_changes{};
-  bool backups{};  ///< the Archivist works too
-  bool files{};  ///< FileClients work too
-  bool atomic{};  ///< clients use atomic keys too
-  bool expiry{};  ///< clients use TTLs and overwrite too
-  bool collections{};  ///< CollectionClients work too
+  bool changes_replica_count{};
+  bool loses_state{};         ///< a node is rolled back or damaged for certain
+  bool backups{};             ///< the Archivist works too
+  bool files{};               ///< FileClients work too
+  bool atomic{};              ///< clients use atomic keys too
+  bool expiry{};              ///< clients use TTLs and overwrite too
+  bool collections{};         ///< CollectionClients work too
   bool announces_restores{};  ///< a node starts from an old copy with `--restored`
   bool reclaims{};  ///< an operator reclaims garbage every few seconds, whoever is down
   storage::Sending sending{};

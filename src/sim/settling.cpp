@@ -38,6 +38,16 @@ void admit_held_joiners(World& world, HostIndex host, const port::StatusReply& s
 
 }  // namespace
 
+port::ChangeRequest forced_removal_of_the_lost(World& world, const ring::Ring& ring) {
+  port::ChangeRequest removal{.kind = port::ChangeRequest::Kind::remove, .nodes = {}, .force = true, .timeout = {}};
+  std::set<NodeId> in_service;
+  for (HostIndex host = 0; host < world.hosts(); ++host)
+    if (world.in_service(host)) in_service.insert(world.host(host).id());
+  for (const ring::Member& member : ring.members())
+    if (!in_service.contains(member.id)) removal.nodes.push_back({to_string(member.id), {}});
+  return removal;
+}
+
 std::optional<Violation> Settling::run() {
   moved_ = world_.now();
   bool aborted = false, forced = false, identified = false;
@@ -106,6 +116,8 @@ bool Settling::at_rest(const ring::Ring& ring) {
     const NodeId node = world_.host(host).id();
     if (ring.find(node)) {
       if (!member_is_well(host, ring)) return false;
+    } else if (!ring_at(world_, host) && world_.host(host).config().init == node::InitMode::never) {
+      continue;  // it waits for an operator, whether or not it has found the cluster
     } else if (waiting.contains(node) != ring_at(world_, host).has_value()) {
       // Who has never been a member and asks, is to join. Who has been one asks when it has handed over everything,
       // and then waits for an operator, who does not come.
@@ -191,12 +203,7 @@ bool Settling::identify_joiners() {
 
 /// Follows the advice of the status if a member is lost for good, and another has had to give up its votes.
 bool Settling::remove_lost_by_force() {
-  port::ChangeRequest removal{.kind = port::ChangeRequest::Kind::remove, .nodes = {}, .force = true, .timeout = {}};
-  std::set<NodeId> in_service;
-  for (HostIndex host = 0; host < world_.hosts(); ++host)
-    if (world_.in_service(host)) in_service.insert(world_.host(host).id());
-  for (const ring::Member& member : newest_->members())
-    if (!in_service.contains(member.id)) removal.nodes.push_back({to_string(member.id), {}});
+  const port::ChangeRequest removal = forced_removal_of_the_lost(world_, *newest_);
   const auto advises_it = [](const port::Problem& problem) {
     return problem.what.contains("forgotten votes") && problem.advice.contains("--force");
   };

@@ -10,6 +10,9 @@
 
 namespace starling::sim {
 
+/// Returns the request for a new lineage without the members that are out of service. Without any, it is `recover`.
+port::ChangeRequest forced_removal_of_the_lost(World& world, const ring::Ring& ring);
+
 /// What was begun with the ring comes to an end when nothing goes wrong any more: every change finishes, and the
 /// members share the partitions as evenly as they can; or the nodes say whom that waits for. A change that
 /// waits for a machine which is gone for good is then aborted, as an operator would.

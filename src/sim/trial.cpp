@@ -41,6 +41,7 @@ Setting setting_of(const TrialConfig& config) {
                   config.backups, config.data_model || config.maintenance);
   if (config.maintenance) setting.keep_to_majorities();
   setting.node.replicas = config.replicas;
+  setting.loses_state |= config.lost_state;
   setting.collections = config.collections.value_or(setting.collections);
   return setting;
 }
@@ -114,6 +115,7 @@ class Trial {
         moves_.on_started(host, boot, world_.now());
       };
       world_.host(host).on_ring_adopted = [this, host] { moves_.on_adopted(host, world_.now()); };
+      if (config_.keeps_log) world_.host(host).on_notice = [this, host](const auto& notice) { log(host, notice); };
     }
     conditions_.watch();
     clients_.on_attempt_over = [this](OpId id) {
@@ -135,6 +137,13 @@ class Trial {
     poll();
   }
 
+  void log(HostIndex host, const port::Notice& notice) {
+    if (notice.severity == port::Severity::count) return;
+    result_.log +=
+        fmt::format("{:12.4f} s  n{} {}: {}\n", std::chrono::duration<double>(world_.now().since_start).count(), host,
+                    port::name_of(notice.kind), notice.detail);
+  }
+
   std::map<std::size_t, Fault> draw() {
     Random random = world_.random().fork();
     const Terrain terrain{.hosts = setting_.hosts,
@@ -142,7 +151,8 @@ class Trial {
                           .forgetful = forgetful_,
                           .reserves = reserves_,
                           .leavers = leavers(),
-                          .loses_state = config_.lost_state};
+                          .loses_state = setting_.loses_state,
+                          .changes_replica_count = setting_.changes_replica_count};
     std::vector<Fault> drawn = draw_faults(random, terrain, world_.now(), length_of(config_));
     std::map<std::size_t, Fault> chosen;
     for (std::size_t number = 0; number < drawn.size(); ++number)
@@ -274,7 +284,8 @@ class Trial {
       if (const auto put = history_.writer_of(number_of(key).value_or(0), value))
         history_.ops[*put].reissued = true;
     deliveries_.annotate(history_);
-    const std::size_t replicas = config_.replicas;
+    // Quorums that meet among three replicas also do among four or five.
+    const std::size_t replicas = setting_.changes_replica_count ? 3 : config_.replicas;
     Verdict of_history;
     const Ending ending{.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),
                         .losses = world_.losses(),
@@ -282,7 +293,8 @@ class Trial {
                         .holdings = std::move(end_.holdings),
                         .owings = std::move(end_.owings),
                         .at = end_.at,
-                        .clocks = conditions_.clocks()};
+                        .clocks = conditions_.clocks(),
+                        .calm = conditions_.calm()};
     check_with_queries(history_, collections_.queries(), ending, of_history);
     atomics_.check({conditions_.clocks(), lost_votes_.atomic_keys()});
     std::vector<Violation> of_disks = ledger_.violations(), plain = of_history.take(), atomic = atomic_.take();

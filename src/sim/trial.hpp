@@ -35,6 +35,7 @@ struct TrialConfig {
   std::optional<std::set<std::size_t>> only;
   /// Everything is put right after so long already. What comes before is the same.
   std::optional<Duration> stop_after;
+  bool keeps_log{};
 };
 
 struct TrialResult {
@@ -57,6 +58,7 @@ struct TrialResult {
   std::map<FaultKind, std::size_t> faults_by_kind;
   Coverage coverage;
   std::vector<Violation> violations;
+  std::string log;    ///< what the nodes have logged, if the configuration asks for it
   std::string story;  ///< of the first key with a violation
 };
 

@@ -27,7 +27,8 @@ from chaos.workloads.session import Session  # noqa: E402
 
 KVCHAOS = [sys.executable, os.environ["KVCHAOS"]]
 # The share of its operations that each rule may excuse in the run with a partition and damage.
-EXCUSED_MAX = {"availability": 0.45, "linearizability": 0.05, "reads": 0.01, "no loss": 0.01, "expiry": 0.01,
+EXCUSED_MAX = {"queries": 0.01, "watches": 0.01,
+               "availability": 0.45, "linearizability": 0.05, "reads": 0.01, "no loss": 0.01, "expiry": 0.01,
                "overwrite": 0.01, "no resurrection": 0.01, "antichain": 0.01, "no phantom": 0, "convergence": 0,
                "status": 0}
 
@@ -103,7 +104,8 @@ class Checked(unittest.TestCase):
         self.assertEqual(list(self.data.iterdir()), [])
         done = [op for op in self.recorded("op") if op["attempts"][-1]["outcome"] == "done"]
         self.assertEqual({op["via"] for op in done}, {"python", "http", "kvcli", "redis", "redis-multi"})
-        self.assertLessEqual({"plain", "overwrite", "expiry", "large", "atomic"}, {op["workload"] for op in done})
+        self.assertLessEqual({"plain", "overwrite", "expiry", "items", "large", "atomic"},
+                             {op["workload"] for op in done})
         self.assertLessEqual({("touch", None, None), ("get", "one", None), ("get", "all", None), ("put", "one", None),
                               ("put", "all", None), ("put", None, True)},
                              {(op["op"], op.get("quorum"), op.get("sloppy")) for op in done})

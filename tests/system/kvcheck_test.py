@@ -69,7 +69,7 @@ class Kvcheck(unittest.TestCase):
         self.expect("no resurrection", retried, delete, replica(0, "a"))
         brief = self.expect("", retried, delete, op("get", 3, values=["a"]), op("get", 4, values=[]), replica(0))
         self.assertEqual(brief["rules"]["reads"], {"judged": 1, "excused": {"late_attempt": 1}})
-        self.expect("reads", retried, delete, op("get", 3, values=["a"]), op("get", 14, values=["a"]))
+        self.expect("reads", retried, delete, op("get", 3, values=["a"]), op("get", 14, values=["a"]), fault(0, 15))
         self.expect("no phantom", PUT, replica(0, "a", "junk"))
         self.expect("reads", PUT, op("get", 2, values=["a", "junk"]))
 
@@ -83,6 +83,77 @@ class Kvcheck(unittest.TestCase):
         self.expect("expiry", brief, op("get", 9, values=["a"]))
         self.expect("", brief, op("touch", 2, ttl_ms=0, found=True), op("get", 9, values=["a"]))
         self.expect("", brief, op("get", 3, values=[]), fault(0, 5, wrong_clocks=True))
+
+    def test_a_touch_finds_only_what_is_there(self) -> None:
+        found = op("touch", 60, ttl_ms=5000, found=True)
+        self.expect("", PUT, found)
+        self.expect("expiry", found)
+        self.expect("expiry", PUT, op("delete", 2, covers=["a"]), found)
+        self.expect("expiry", {**PUT, "ttl_ms": 1000}, found)
+        self.expect("expiry", PUT, op("touch", 2, ttl_ms=1000, found=True), found)
+        self.expect("expiry", PUT, {**found, "found": False})
+
+    def test_only_a_slow_network_at_that_time_delays_a_deadline(self) -> None:
+        lease = op("atomic.put", 100, value="a", ttl_ms=1000, result={})
+        for rule, write, read in (("expiry", op("put", 100, value="a", ttl_ms=1000), op("get", 103, values=["a"])),
+                                  ("linearizability", lease, op("atomic.get", 103, result={"value": "a"}))):
+            self.expect("", write, read, fault(99, 103, slow_network=True))
+            self.expect(rule, write, read)
+            self.expect(rule, write, read, fault(99, 103))
+            self.expect(rule, write, read, fault(1, 2, slow_network=True), fault(200, 201, slow_network=True))
+
+    def test_wrong_clocks_excuse_only_their_own_time(self) -> None:
+        held = op("atomic.put", 1, value="a", ttl_ms=1000, result={}), op("atomic.get", 600, result={"value": "a"})
+        self.expect("", *held, fault(0, 2, wrong_clocks=True))
+        self.expect("", *held, fault(599, 601, wrong_clocks=True))
+        self.expect("linearizability", *held, fault(100, 101, wrong_clocks=True))
+        self.expect("linearizability", *held, fault(4000, 4001, wrong_clocks=True))
+
+    def test_a_stranded_attempt_goes_with_the_next_exchange(self) -> None:
+        deleted = {**PUT, "retried": True}, op("delete", 2, covers=["a"])
+        repair, late = op("get", 3, values=[], quorum="all"), op("get", 6, values=["a"])
+        self.expect("", *deleted, late)
+        self.expect("reads", *deleted, repair, late)
+        self.expect("", *deleted, repair, late, fault(2, 4))
+        self.expect("reads", *deleted, op("get", 3, values=["a"]), late)
+        self.expect("reads", *deleted, op("get", 3600, values=["a"]), fault(3590, 3601))
+        self.expect("", *deleted, op("get", 3600, values=["a"]), fault(0, 3590))
+
+    def test_a_write_in_doubt_explains_one_loss(self) -> None:
+        def losses(count: int) -> list[Record]:
+            return [record for n in range(1, count + 1)
+                    for record in (op("put", 10 * n, value=f"v{n}", replace=True), op("get", 10 * n + 5, values=[]))]
+
+        delete, outage = op("delete", 1, "in_doubt"), fault(0, 2, 0)
+        for rule, doubt in (("overwrite", delete), ("expiry", op("touch", 1, "in_doubt", ttl_ms=100))):
+            self.expect("", outage, doubt, *losses(1))
+            self.expect(rule, outage, doubt, *losses(2))
+        self.expect("", outage, delete, delete, *losses(2))
+        self.expect("overwrite", outage, delete, delete, *losses(3))
+
+    def test_a_sloppy_write_is_delivered_once_the_faults_are_over(self) -> None:
+        sloppy, miss = {**PUT, "sloppy": True, "stood_in": True}, op("get", 100, values=[])
+        self.expect("", sloppy, miss, fault(0, 90))
+        self.expect("reads", sloppy, miss, fault(0, 2))
+        self.expect("reads", {**sloppy, "delivered": 95}, miss, fault(0, 90))
+
+    def test_queries_and_watches(self) -> None:
+        written = op("put", 1, key="c/x", value="a"), op("put", 2, key="c/y", value="b")
+        x, y = {"key": "x", "values": ["a"]}, {"key": "y", "values": ["b"]}
+
+        def query(name: str, *pages: Record, **fields: Any) -> Record:
+            return {"type": "query", "op": name, "client": 1, "collection": "c", **fields,
+                    "pages": [{"began": 3 + n, "ended": 3.1 + n, **page} for n, page in enumerate(pages)]}
+
+        self.expect("", *written, query("query", {"items": [x]}, {"items": [y], "last": True}, limit=1))
+        self.expect("", *written, query("query", {"items": [y], "last": True}, start="y"))
+        self.expect("reads", *written, query("query", {"items": [y], "last": True}))
+        self.expect("queries", *written, query("query", {"items": [x, y], "last": True}, limit=1))
+        self.expect("", *written, query("count", {"count": 2, "last": True}))
+        self.expect("queries", *written, query("count", {"count": 3, "last": True}))
+        final = op("get", 20, key="c/y", values=["b"])
+        self.expect("", *written, final, query("watch", {"items": [x]}, {"items": [y]}, caught_up=10))
+        self.expect("watches", *written, final, query("watch", {"items": [x]}, caught_up=10))
 
     def test_linearizability(self) -> None:
         first, second = (op("atomic.add", at, addend=1, result={"value": 1}) for at in (1, 3))

@@ -7,6 +7,7 @@
 
 #include "kvcheck/service.hpp"
 #include "sim/check/linearizability.hpp"
+#include "sim/check/query_rules.hpp"
 #include "sim/check/story.hpp"
 
 namespace starling::kvcheck {
@@ -37,12 +38,13 @@ json key_violations(const Recording& run, sim::Coverage& coverage) {
     all.push_back(
         {{"rule", violation.rule}, {"key", run.keys[violation.key]}, {"what", violation.what}, {"history", story}});
   };
-  std::vector<std::vector<sim::OpId>> by_key(run.keys.size());
-  for (sim::OpId id = 0; id < run.plain.ops.size(); ++id) by_key[run.plain.ops[id].key].push_back(id);
+  sim::History history = run.plain;  // gains a read for each item of a query
   sim::Verdict plain;
-  check(run.plain, run.ending, plain);
+  check_with_queries(history, run.queries, run.ending, plain);
+  std::vector<std::vector<sim::OpId>> by_key(run.keys.size());
+  for (sim::OpId id = 0; id < history.ops.size(); ++id) by_key[history.ops[id].key].push_back(id);
   for (const sim::Violation& violation : plain.take())
-    add(violation, story_of(run.plain, excerpt(by_key[violation.key], violation), run.faults));
+    add(violation, story_of(history, excerpt(by_key[violation.key], violation), run.faults));
   sim::Verdict atomic;
   check_linearizable(run.atomic, run.tolerance, atomic);
   for (const sim::Violation& violation : atomic.take()) add(violation, story_of(run.atomic, violation.ops, run.faults));

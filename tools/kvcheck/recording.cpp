@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <istream>
 
+#include "kvcheck/query_record.hpp"
 #include "kvcheck/record.hpp"
 
 namespace starling::kvcheck {
@@ -63,6 +64,8 @@ class Parser {
     if (!ended_) throw Malformed("the file is truncated: it has no \"end\" record, so writes may be missing");
     resolve_operations();
     resolve_replicas();
+    resolve_queries();
+    find_calm();
     for (const sim::Move& move : moves_)
       for (const auto& [key, count] : plain_ops_) run_.ending.moves.push_back({key, move.since, move.until});
     run_.tolerance.clocks = run_.ending.clocks;
@@ -89,6 +92,7 @@ class Parser {
     if (type == "start") return read_start(record);
     if (type == "op")
       return record.get<std::string>("op").starts_with("atomic.") ? read_atomic(record) : read_plain(record);
+    if (type == "query") return queries_.push_back(read_query(record));
     if (type == "replica") return read_replica(record);
     if (type == "fault") return read_fault(record);
     if (type == "status")
@@ -102,15 +106,17 @@ class Parser {
     run_.ending.replicas = record.get<std::size_t>("replicas");
     Record::require(run_.ending.replicas > 0, "replicas", "at least 1");
     run_.ending.at = {};
-    run_.ending.clocks.uncertainty = record.find<Duration>("clock_error").value_or(2s);
+    run_.ending.clocks.uncertainty = record.find<Duration>("clock_error").value_or(100ms);
     Limits& limits = run_.limits;
     limits.grace = record.find<Duration>("grace").value_or(limits.grace);
     limits.served_min = record.find<double>("served_min").value_or(limits.served_min);
     limits.gap_max = record.find<Duration>("gap_max").value_or(limits.gap_max);
   }
 
-  std::size_t key_of(const Record& record) {
-    const auto [found, fresh] = key_numbers_.try_emplace(record.get<std::string>("key"), run_.keys.size());
+  std::size_t key_of(const Record& record) { return key_number(record.get<std::string>("key")); }
+
+  std::size_t key_number(const std::string& name) {
+    const auto [found, fresh] = key_numbers_.try_emplace(name, run_.keys.size());
     if (fresh) run_.keys.push_back(found->first);
     return found->second;
   }
@@ -150,7 +156,6 @@ class Parser {
 
   void read_plain(const Record& record) {
     using enum Op::Kind;
-    using enum Op::Strength;
     NamedOp& named = plain_.emplace_back(line_);
     Op& op = named.op;
     op.kind = record.choice<Op::Kind>("op", {{"get", get}, {"put", put}, {"delete", remove}, {"touch", touch}});
@@ -158,14 +163,13 @@ class Parser {
     op.key = key_of(record);
     if (++plain_ops_[op.key] > plain_ops_max)
       throw Malformed(fmt::format("a plain key may have {} operations; use more keys", plain_ops_max));
-    op.strength = record.has("quorum")
-                      ? record.choice<Op::Strength>("quorum", {{"one", one}, {"quorum", majority}, {"all", all}})
-                      : majority;
+    op.strength = read_quorum(record);
     op.replace = record.flag("replace");
     op.ttl = ttl_of(record);
     op.found = record.flag("found");
     op.sloppy = record.flag("sloppy");
     op.stood_in = record.flag("stood_in");
+    if (record.has("delivered")) op.delivered = record.time("delivered");
     op.unread = op.kind == remove && !record.has("covers");
     op.attempts = read_attempts(record, op.key, op.strength);
     op.began = op.attempts.front().began;
@@ -214,6 +218,8 @@ class Parser {
           {loss->get<std::size_t>("node"), loss->time("since"), ended, began, loss->flag("silent")});
     if (record.flag("moves")) moves_.push_back({.since = began, .until = over});
     if (record.flag("voids_atomic")) atomic_void_ = std::min(atomic_void_, began);
+    if (record.flag("slow_network"))
+      run_.ending.clocks.faults.push_back({sim::Exemption::clock_uncertainty, began, over, 1s});
     if (record.flag("wrong_clocks"))
       run_.ending.clocks.faults.push_back({sim::Exemption::wrong_clocks, began, over, std::chrono::years(10)});
   }
@@ -261,12 +267,51 @@ class Parser {
     }
   }
 
+  void resolve_queries() {
+    for (RecordedQuery& recorded : queries_) {
+      sim::Query& query = run_.queries.emplace_back(std::move(recorded.query));
+      const std::string prefix = recorded.collection + '/';
+      for (auto key = key_numbers_.lower_bound(prefix); key != key_numbers_.end() && key->first.starts_with(prefix);
+           ++key)
+        query.keys.emplace(key->first.substr(prefix.size()), key->second);
+      for (std::size_t i = 0; i < query.pages.size(); ++i) {
+        Op& request = recorded.requests[i];
+        request.key = key_number(prefix);
+        resolve_page(query.pages[i], request, query.keys);
+      }
+    }
+  }
+
+  void resolve_page(sim::Query::Page& page, const Op& request, const std::map<Bytes, std::size_t>& keys) {
+    page.request = run_.plain.ops.size();
+    run_.plain.ops.push_back(request);
+    for (const Impairment& fault : run_.impairments)
+      if (fault.began <= request.ended && request.began <= fault.ended)
+        page.disturbance = sim::Exemption::node_impaired;
+    for (sim::Query::Item& item : page.items)
+      for (Bytes& value : item.values)
+        if (keys.contains(item.name) && writers_.contains({keys.at(item.name), value}))
+          value = run_.plain.value_of(writers_.at({keys.at(item.name), value}));
+  }
+
+  void find_calm() {
+    std::vector<Impairment> faults = run_.impairments;
+    std::ranges::sort(faults, {}, &Impairment::began);
+    Instant since{};
+    for (const Impairment& fault : faults) {
+      if (since < fault.began) run_.ending.calm.add(since, fault.began);
+      since = std::max(since, fault.ended);
+    }
+    run_.ending.calm.add(since, sim::unbounded);
+  }
+
   Recording run_;
   std::size_t line_{};
   bool started_{};
   bool ended_{};
   std::map<std::string, std::size_t> key_numbers_;
   std::vector<NamedOp> plain_;
+  std::vector<RecordedQuery> queries_;
   std::map<std::size_t, std::size_t> plain_ops_;  ///< by key
   std::map<std::pair<std::size_t, std::string>, sim::OpId> writers_;
   std::vector<std::pair<sim::Holding, Names>> replicas_;

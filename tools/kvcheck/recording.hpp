@@ -10,6 +10,7 @@
 #include "base/error.hpp"
 #include "sim/check/atomic_history.hpp"
 #include "sim/check/checker.hpp"
+#include "sim/check/query.hpp"
 #include "sim/fault.hpp"
 
 namespace starling::kvcheck {
@@ -44,6 +45,7 @@ struct Impairment {
 struct Recording {
   std::vector<std::string> keys;  ///< the names of the key numbers
   sim::History plain;
+  sim::Queries queries;
   sim::Ending ending;
   sim::AtomicHistory atomic;
   sim::AtomicTolerance tolerance;

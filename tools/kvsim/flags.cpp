@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "base/duration_text.hpp"
 #include "ring/ring.hpp"
 #include "version.hpp"
 
@@ -57,6 +58,9 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_flag("--maintenance", plan.maintenance, "No faults, but an operator who does all that the cluster allows");
   app.add_flag("--lost-state", plan.lost_state, "Roll back or damage a node in every seed with three or more");
   app.add_option("--replicas", plan.replicas, "Replicas of each key")->check(CLI::Range(3, 7))->capture_default_str();
+  app.add_flag("--all-options", plan.all_options, "Let each seed draw the options above; a failure names its own")
+      ->excludes("--nodes", "--engine", "--ring-changes", "--backups", "--data-model", "--collections",
+                 "--no-collections", "--maintenance", "--lost-state", "--replicas");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")
@@ -66,11 +70,12 @@ void add_what(CLI::App& app, Plan& plan) {
          "Of the faults that the seed draws, only these happen")
       ->delimiter(',')
       ->option_text("NUMBER,...|none");
-  const std::map<std::string, std::uint64_t> units{{"ms", 1}, {"s", 1000}};
-  app.add_option_function<std::uint64_t>(
-         "--stop-after", [&plan](const std::uint64_t& ms) { plan.stop_after = std::chrono::milliseconds(ms); },
+  app.add_option_function<std::string>(
+         "--stop-after", [&plan](const std::string& word) { plan.stop_after = parse_duration_text(word).value(); },
          "Heal the cluster after so much simulated time")
-      ->transform(CLI::AsNumberWithUnit(units, CLI::AsNumberWithUnit::UNIT_REQUIRED))
+      ->check([](const std::string& word) {
+        return parse_duration_text(word) ? "" : "'" + word + "' is not " + std::string(duration_examples);
+      })
       ->option_text("TIME");
 }
 
@@ -88,8 +93,12 @@ std::unique_ptr<CLI::App> program_flags(Plan& plan) {
       ->excludes(jobs);
   app->add_flag("--list-mutants", plan.list_mutants, "The bugs that can be planted");
   app->add_flag("--json", plan.json, "One JSON object for each seed, and one for all");
-  auto* scale = app->add_option("--scale", plan.scale, "Measure founding, idling, a join and a crash with this many nodes")
-     ->check(CLI::Range(std::size_t{3}, std::size_t{ring::members_max - 1}))->option_text("NODES");
+  app->add_flag("--log", plan.log, "Print what the nodes log, before a seed's result")
+      ->excludes("--json", "--minimize");
+  auto* scale =
+      app->add_option("--scale", plan.scale, "Measure founding, idling, a join and a crash with this many nodes")
+          ->check(CLI::Range(std::size_t{3}, std::size_t{ring::members_max - 1}))
+          ->option_text("NODES");
   const std::set<std::string> with_scale{"--scale", "--seed", "--json", "--help", "--version"};
   for (CLI::Option* other : app->get_options())
     if (!with_scale.contains(other->get_name())) scale->excludes(other);

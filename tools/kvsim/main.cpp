@@ -26,6 +26,7 @@ int run_all(const Plan& plan) {
   const Totals totals = run_seeds(plan, [&](const sim::TrialResult& result, const Totals& so_far) {
     if (plan.json || plan.seeds == 1 || !result.violations.empty()) {
       progress.clear();
+      fmt::print("{}", result.log);
       print_result(plan, result);
     }
     progress.show(so_far);

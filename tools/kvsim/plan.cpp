@@ -3,7 +3,52 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <array>
+
 namespace starling::kvsim {
+
+namespace {
+
+/// Two seeds in five have lost state on three nodes, and one has no option.
+void draw_options(sim::TrialConfig& trial) {
+  const std::uint64_t turn = trial.seed % 5;
+  if (turn < 2) {
+    trial.hosts = 3;
+    trial.data_model = trial.lost_state = true;
+  }
+  if (turn < 3) return;
+  Random random(~trial.seed * 89);
+  constexpr std::array engines{sim::EngineKind::log, sim::EngineKind::sqlite, sim::EngineKind::memory};
+  constexpr std::array changes{sim::RingChanges::by_seed, sim::RingChanges::never, sim::RingChanges::always};
+  if (random.chance(1, 3)) trial.engine = engines.at(random.below(engines.size()));
+  trial.ring_changes = changes.at(random.below(changes.size()));
+  trial.backups = random.chance(1, 3);
+  trial.data_model = random.chance(1, 2);
+  trial.lost_state = random.chance(1, 3);
+  trial.maintenance = random.chance(1, 4);
+  if (random.chance(1, 2)) trial.collections = random.chance(3, 4);
+  if (random.chance(1, 6)) trial.replicas = static_cast<std::uint32_t>(4 + random.below(2));
+}
+
+}  // namespace
+
+sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
+  sim::TrialConfig config{.seed = of_seed,
+                          .hosts = nodes,
+                          .engine = engine,
+                          .ring_changes = ring_changes,
+                          .backups = backups,
+                          .data_model = data_model,
+                          .lost_state = lost_state,
+                          .maintenance = maintenance,
+                          .collections = collections,
+                          .replicas = replicas,
+                          .only = only,
+                          .stop_after = stop_after,
+                          .keeps_log = log};
+  if (all_options) draw_options(config);
+  return config;
+}
 
 std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   std::string command = fmt::format("kvsim --seed {}", trial.seed);

@@ -29,24 +29,13 @@ struct Plan {
   bool maintenance{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;
+  bool all_options{};  ///< each seed draws the options above
   bool minimize{};
   bool list_mutants{};
   bool json{};
+  bool log{};
 
-  sim::TrialConfig trial(std::uint64_t of_seed) const {
-    return {.seed = of_seed,
-            .hosts = nodes,
-            .engine = engine,
-            .ring_changes = ring_changes,
-            .backups = backups,
-            .data_model = data_model,
-            .lost_state = lost_state,
-            .maintenance = maintenance,
-            .collections = collections,
-            .replicas = replicas,
-            .only = only,
-            .stop_after = stop_after};
-  }
+  sim::TrialConfig trial(std::uint64_t of_seed) const;
   bool has(std::uint64_t some_seed) const { return some_seed - seed < seeds; }
 };
 

@@ -10,6 +10,7 @@
 #include "sim/check/end_rules.hpp"
 #include "sim/check/key_history.hpp"
 #include "sim/check/read_rules.hpp"
+#include "sim/check/writes_in_doubt.hpp"
 
 namespace starling::sim {
 
@@ -38,7 +39,8 @@ void check(const History& history, const Ending& ending, Verdict& verdict) {
   std::map<std::size_t, std::vector<Holding>> held;
   for (const Holding& holding : ending.holdings) held[holding.key].push_back(holding);
   for (auto& [key, ids] : by_key) {
-    const KeyHistory of_key(history, std::move(ids), ending);
+    KeyHistory of_key(history, std::move(ids), ending);
+    bound_writes_in_doubt(of_key);
     check_ending(of_key, held[key], ending.at, verdict);
     check_reads(of_key, verdict);
     held[key] = without_expired(of_key, std::move(held[key]), ending.at);

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "sim/check/calm.hpp"
 #include "sim/check/clocks.hpp"
 #include "sim/check/history.hpp"
 #include "sim/check/holding.hpp"
@@ -20,6 +21,7 @@ struct Ending {
   std::vector<Owing> owings;
   Instant at = unbounded;  ///< by when the holdings were read
   Clocks clocks{};
+  Calm calm{};
 };
 
 /// Holds a run against what Starling promises about one key at a time. A is what was acknowledged, I

@@ -13,9 +13,9 @@ struct Clocks {
   /// Deadlines are whole milliseconds.
   static constexpr Duration rounding = 3ms;
 
-  /// An interval in which wrong clocks were not outvoted.
+  /// An interval in which the nodes knew the time inexactly, or wrong clocks were not outvoted.
   struct Fault {
-    Exemption kind{};  ///< two_clocks, which only prolongs lives, or wrong_clocks
+    Exemption kind{};  ///< clock_uncertainty or two_clocks, which only prolong lives, or wrong_clocks
     Instant since;
     Instant until;
     Duration error{};
@@ -28,10 +28,11 @@ struct Clocks {
   /// Returns by how much a deadline may be delayed when it is set, or when it is tested, in this interval.
   Duration late(Instant from, Instant to, Exemptions allowed) const {
     return rounding + (allowed.has(Exemption::clock_uncertainty) ? uncertainty / 2 : 0s) +
+           error(Exemption::clock_uncertainty, from, to, allowed) +
            std::max(error(Exemption::two_clocks, from, to, allowed), error(Exemption::wrong_clocks, from, to, allowed));
   }
 
-  Duration uncertainty{};  ///< of setting and testing together
+  Duration uncertainty{};  ///< of setting and testing together, on a network without faults
   std::vector<Fault> faults{};
 
  private:

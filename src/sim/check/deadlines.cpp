@@ -14,6 +14,7 @@ class Lifetime {
     for (const OpId id : key.touches()) {
       const Op& touch = key.op(id);
       if (touch.began > read.ended || key.lands_by(id, allowed) < key.op(put).began) continue;
+      if (read.kind == Op::Kind::touch && touch.began == read.began && touch.client == read.client) continue;  // itself
       if (touch.outcome == Outcome::done && !touch.found && !touch.may_be_twice()) continue;
       const auto has_passed = [&](OpId source) { return is_past(source, touch.began, key.lands_by(id, allowed)); };
       if (!std::ranges::all_of(sources_, has_passed)) sources_.push_back(id);

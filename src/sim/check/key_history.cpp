@@ -7,8 +7,8 @@ namespace starling::sim {
 KeyHistory::KeyHistory(const History& history, std::vector<OpId> ids, const Ending& ending)
     : history_(history),
       ids_(std::move(ids)),
-      promises_(ending.replicas, ending.losses, ending.moves),
-      clocks_(ending.clocks) {
+      promises_(ending.replicas, ending.losses, ending.moves, ending.calm),
+      ending_(ending) {
   std::ranges::stable_sort(ids_, {}, [this](OpId id) { return op(id).began; });
   for (const OpId id : ids_) {
     const Op& one = op(id);
@@ -32,7 +32,7 @@ Instant KeyHistory::lands_by(OpId id, Exemptions allowed) const {
   const bool is_over = write.outcome == Outcome::done ||
                        (write.outcome == Outcome::in_doubt && !allowed.has(Exemption::write_in_doubt));
   if (is_over) return write.ended;
-  return write.may_be_twice() ? unbounded : known_.at(id).first_read;
+  return std::min(known_.at(id).bound, write.may_be_twice() ? unbounded : known_.at(id).first_read);
 }
 
 bool KeyHistory::majority_knows(OpId write, Instant from, Instant to, Exemptions allowed) const {

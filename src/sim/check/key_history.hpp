@@ -17,7 +17,8 @@ class KeyHistory {
   const Op& op(OpId id) const { return history_.ops[id]; }
   const History& history() const { return history_; }
   const Promises& promises() const { return promises_; }
-  const Clocks& clocks() const { return clocks_; }
+  const Clocks& clocks() const { return ending_.clocks; }
+  const Calm& calm() const { return ending_.calm; }
 
   // Each by its start. Refused operations are left out.
   const std::vector<OpId>& reads() const { return reads_; }
@@ -30,6 +31,8 @@ class KeyHistory {
 
   /// Returns the time by which the write has read what it replaces and has its deadline, or `unbounded`.
   Instant lands_by(OpId write, Exemptions allowed) const;
+  /// Sets the time after which a write in doubt has no further effect.
+  void bound(OpId write, Instant by) { known_.at(write).bound = by; }
   /// Returns whether another attempt of the write may take effect as if it were a new write.
   bool may_repeat(OpId write, Exemptions allowed) const;
   /// Returns whether a majority read in this interval must know of the write.
@@ -41,12 +44,13 @@ class KeyHistory {
   struct Known {
     std::vector<OpId> covering;
     Instant first_read = unbounded;
+    Instant bound = unbounded;
   };
 
   const History& history_;
   std::vector<OpId> ids_;
   Promises promises_;
-  const Clocks& clocks_;
+  const Ending& ending_;
   std::vector<OpId> reads_;
   std::vector<OpId> writes_;
   std::vector<OpId> touches_;

@@ -33,11 +33,16 @@ bool Promises::go_by_lists_that_meet(const Op& read, const Op& write) const {
   });
 }
 
+bool Promises::is_delivered(const Op& write, Instant by) const {
+  constexpr Duration hints_delivered_within = 1min;
+  return !write.stood_in || (write.delivered && *write.delivered < by) ||
+         calm_.latest_start(hints_delivered_within, by) >= write.ended;
+}
+
 bool Promises::is_shown_to(const Op& read, const Op& write, Exemptions allowed) const {
   if (write.ended >= read.began || !survives(write, allowed)) return false;
   if (read.reader == Op::Reader::replica) return true;
-  const bool is_delivered = !write.stood_in || (write.delivered && *write.delivered < read.began);
-  if (allowed.has(Exemption::undelivered_sloppy_write) && !is_delivered) return false;
+  if (allowed.has(Exemption::undelivered_sloppy_write) && !is_delivered(write, read.began)) return false;
   if (allowed.has(Exemption::moving_replicas) && !go_by_lists_that_meet(read, write)) return false;
   // Who never answers again takes no vote from the others: a read that was answered met those that remember.
   const auto answers = [&](const Loss& loss) { return loss.may_go_unnoticed() && loss.shows <= read.ended; };

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "sim/check/calm.hpp"
 #include "sim/check/history.hpp"
 #include "sim/check/loss.hpp"
 
@@ -28,8 +29,8 @@ struct Move {
 ///   of them did not know it yet when the read began.
 class Promises {
  public:
-  Promises(std::size_t replicas, std::vector<Loss> losses, std::vector<Move> moves)
-      : replicas_(replicas), losses_(std::move(losses)), moves_(std::move(moves)) {}
+  Promises(std::size_t replicas, std::vector<Loss> losses, std::vector<Move> moves, Calm calm = {})
+      : replicas_(replicas), losses_(std::move(losses)), moves_(std::move(moves)), calm_(std::move(calm)) {}
 
   /// It was acknowledged, and some replica has it in the end.
   bool survives(const Op& write, Exemptions allowed) const;
@@ -39,6 +40,7 @@ class Promises {
  private:
   std::size_t asked(Op::Strength strength) const { return quorum_of(strength, replicas_); }
   bool is_majority(Op::Strength strength) const { return asked(strength) > replicas_ / 2; }
+  bool is_delivered(const Op& write, Instant by) const;
   bool go_by_lists_that_meet(const Op& read, const Op& write) const;
   /// How many machines may have forgotten this write.
   template <class Counts>
@@ -47,6 +49,7 @@ class Promises {
   std::size_t replicas_;
   std::vector<Loss> losses_;
   std::vector<Move> moves_;
+  Calm calm_;
 };
 
 }  // namespace starling::sim

@@ -8,6 +8,7 @@
 #include "sim/check/deadlines.hpp"
 #include "sim/check/read_rules.hpp"
 #include "sim/check/replacement.hpp"
+#include "sim/check/writes_in_doubt.hpp"
 
 namespace starling::sim {
 namespace {
@@ -200,7 +201,8 @@ void check_with_queries(History& history, const Queries& queries, const Ending& 
   for (OpId id = 0; id < history.ops.size(); ++id)
     if (const auto item = by_item.find(history.ops[id].key); item != by_item.end()) item->second.push_back(id);
   KeyHistories keys;
-  for (auto& [key, ids] : by_item) keys.try_emplace(key, history, std::move(ids), ending);
+  for (auto& [key, ids] : by_item)
+    bound_writes_in_doubt(keys.try_emplace(key, history, std::move(ids), ending).first->second);
   for (QueryCheck& one : checks) one.judge(keys);
 }
 

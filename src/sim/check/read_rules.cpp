@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "sim/check/deadlines.hpp"
 #include "sim/check/replacement.hpp"
@@ -11,14 +12,42 @@ namespace starling::sim {
 
 namespace {
 
-/// A stranded attempt is dropped at the next exchange of its key, which a read of several replicas begins.
-constexpr Duration late_attempt_shows = 10s;
+/// Returns whether the put has certainly been replaced, or has expired, when the read begins.
+bool is_gone(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {
+  return find_replacement(key, put, read, allowed) || has_expired(key, put, read, allowed);
+}
+
+/// Returns whether an attempt of a put that is gone can still be stranded on a replica. That ends with the replica's
+/// next exchange of the key: by the repair after a read that asks it, or else by anti-entropy.
+bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions allowed) {
+  constexpr Duration read_repair = 1s, read_repair_under_faults = 10s, anti_entropy = 20min;
+  const Op& put = key.op(id);
+  if (!allowed.has(Exemption::late_attempt) || !put.may_be_twice()) return false;
+  if (const auto at = key.calm().latest_start(anti_entropy, read.began);
+      at > put.ended &&
+      is_gone(key, id, {.key = put.key, .strength = Op::Strength::all, .began = *at, .ended = *at}, allowed))
+    return false;
+  return std::ranges::none_of(key.reads(), [&](OpId other) {
+    const Op& earlier = key.op(other);
+    if (earlier.strength == Op::Strength::one || earlier.ended + read_repair >= read.began) return false;
+    const bool shows = earlier.values.contains(id);
+    const bool repairs = earlier.reader == Op::Reader::client && !earlier.scanned && earlier.began > put.ended &&
+                         (shows || (earlier.strength == Op::Strength::all && !put.sloppy));
+    const bool is_repaired = (shows && earlier.began + read_repair_under_faults < read.began) ||
+                             (repairs && key.calm().covers(earlier.began - read_repair, earlier.ended + read_repair));
+    return is_repaired && is_gone(key, id, earlier, allowed);
+  });
+}
+
+/// Returns whether the read may show a put that is gone.
+bool may_return(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {
+  return key.may_repeat(put, allowed) || may_be_stranded(key, put, read, allowed);
+}
 
 class ReadCheck {
  public:
-  /// `returned`: when a read first showed a value that should have been gone.
-  ReadCheck(const KeyHistory& key, OpId id, Exemptions allowed, std::map<OpId, Instant>& returned)
-      : key_(key), id_(id), read_(key.op(id)), allowed_(allowed), returned_(returned) {}
+  ReadCheck(const KeyHistory& key, OpId id, Exemptions allowed)
+      : key_(key), id_(id), read_(key.op(id)), allowed_(allowed) {}
 
   Verdict::Breaches run() {
     for (const Bytes& bytes : read_.phantoms)
@@ -44,21 +73,15 @@ class ReadCheck {
   void check_value(OpId put) {
     if (key_.op(put).outcome == Outcome::refused || key_.op(put).began > read_.ended)
       return report("reads", fmt::format("returned value {}, whose put was refused", put));
-    if (const auto write = find_replacement(key_, put, read_, allowed_); write && !may_return(put))
+    if (const auto write = find_replacement(key_, put, read_, allowed_);
+        write && !may_return(key_, put, read_, allowed_))
       report(rule_of(key_.op(*write)), fmt::format("returned {}, which #{} had been written over", put, *write),
              {*write});
     if (!is_client()) return;
-    if (has_expired(key_, put, read_, allowed_) && !may_return(put))
+    if (has_expired(key_, put, read_, allowed_) && !may_return(key_, put, read_, allowed_))
       report("expiry", fmt::format("returned {} after its deadline", put));
     if (const auto earlier = find_defeat(put))
       report("overwrite", fmt::format("returned {}, which had lost in #{}", put, *earlier), {*earlier});
-  }
-
-  bool may_return(OpId put) {
-    if (read_.strength != Op::Strength::one) returned_.try_emplace(put, read_.began);
-    const Instant first = returned_.contains(put) ? returned_.at(put) : read_.began;
-    return key_.may_repeat(put, allowed_) || (allowed_.has(Exemption::late_attempt) && key_.op(put).may_be_twice() &&
-                                              read_.began <= first + late_attempt_shows);
   }
 
   /// Returns an earlier read in which this overwrite lost to another that no write can have removed alone.
@@ -93,7 +116,6 @@ class ReadCheck {
   OpId id_;
   const Op& read_;
   Exemptions allowed_;
-  std::map<OpId, Instant>& returned_;
   Verdict::Breaches breaches_;
 };
 
@@ -103,13 +125,17 @@ Instant first_with(const KeyHistory& key, const std::vector<OpId>& ids, auto pro
   return first == ids.end() ? unbounded : key.op(*first).began;
 }
 
-/// Returns whether a late attempt of the put came back so long before `read` that it must have been dropped.
-bool has_returned_long_ago(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {
-  return std::ranges::any_of(key.reads(), [&](OpId id) {
-    const Op& earlier = key.op(id);
-    return earlier.strength != Op::Strength::one && earlier.began + late_attempt_shows < read.began &&
-           earlier.values.contains(put) && find_replacement(key, put, earlier, allowed);
-  });
+/// A touch reads the key, and tells whether it found a value.
+Verdict::Breaches check_touch(const KeyHistory& key, OpId id, Exemptions allowed) {
+  Op read = key.op(id);
+  read.strength = read.strength == Op::Strength::one || read.sloppy ? Op::Strength::one : Op::Strength::majority;
+  Verdict::Breaches breaches;
+  if (read.found && !may_exist(key, read, allowed))
+    breaches.push_back({{"expiry", id}, fmt::format("touch #{} found a value, although none was left", id), {id}});
+  if (!read.found)
+    for (const OpId put : find_missing(key, read, allowed))
+      breaches.push_back({{"expiry", id}, fmt::format("touch #{} did not find value {}", id, put), {id, put}});
+  return breaches;
 }
 
 }  // namespace
@@ -117,36 +143,24 @@ bool has_returned_long_ago(const KeyHistory& key, OpId put, const Op& read, Exem
 void check_reads(const KeyHistory& key, Verdict& verdict) {
   const Instant overwritten = first_with(key, key.writes(), &Op::replace);
   const Instant expiring = std::min(first_with(key, key.writes(), &Op::ttl), first_with(key, key.touches(), &Op::ttl));
-  std::map<OpId, Instant> returned;
   for (const OpId id : key.reads()) {
     const Op& read = key.op(id);
     const bool is_client = read.reader == Op::Reader::client;
     std::vector<Verdict::Case> cases{{is_client ? "reads" : "backups", id}};
     if (is_client && overwritten <= read.ended) cases.emplace_back("overwrite", id);
     if (is_client && expiring <= read.ended) cases.emplace_back("expiry", id);
-    verdict.judge(key.key(), cases, [&](Exemptions allowed) { return ReadCheck(key, id, allowed, returned).run(); });
+    verdict.judge(key.key(), cases, [&](Exemptions allowed) { return ReadCheck(key, id, allowed).run(); });
   }
-  for (const OpId id : key.touches()) {
-    Op empty = key.op(id);
-    if (empty.outcome != Outcome::done || empty.found || empty.strength == Op::Strength::one) continue;
-    empty.strength = Op::Strength::majority;
-    verdict.judge(key.key(), {{"expiry", id}}, [&](Exemptions allowed) {
-      Verdict::Breaches breaches;
-      for (const OpId put : find_missing(key, empty, allowed))
-        breaches.push_back({{"expiry", id}, fmt::format("touch #{} did not find value {}", id, put), {id, put}});
-      return breaches;
-    });
-  }
+  for (const OpId id : key.touches())
+    if (key.op(id).outcome == Outcome::done)
+      verdict.judge(key.key(), {{"expiry", id}}, [&](Exemptions allowed) { return check_touch(key, id, allowed); });
 }
 
 bool may_exist(const KeyHistory& key, const Op& read, Exemptions allowed) {
-  return std::ranges::any_of(key.writes(), [&](OpId id) {
+  return std::ranges::any_of(key.writes() | std::views::reverse, [&](OpId id) {
     const Op& put = key.op(id);
-    if (put.kind != Op::Kind::put || put.began > read.ended) return false;
-    if (key.may_repeat(id, allowed)) return true;
-    if (allowed.has(Exemption::late_attempt) && put.may_be_twice() && !has_returned_long_ago(key, id, read, allowed))
-      return true;
-    return !find_replacement(key, id, read, allowed) && !has_expired(key, id, read, allowed);
+    return put.kind == Op::Kind::put && put.began <= read.ended &&
+           (!is_gone(key, id, read, allowed) || may_return(key, id, read, allowed));
   });
 }
 

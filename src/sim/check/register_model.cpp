@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <set>
 #include <string>
 
 namespace starling::sim::model {
@@ -51,11 +52,12 @@ Step step_in_doubt(OpId id, const AtomicOp& op, const Values& values) {
 Lifetime lifetime_of(const AtomicOp& write, Instant began, const Clocks& clocks, Exemptions allowed) {
   const Instant deadline = write.ended() + *write.ttl;
   return {began + *write.ttl - clocks.early(began, deadline, allowed),
-          deadline + clocks.late(began, write.ended(), allowed) + clocks.late(began, unbounded, allowed)};
+          deadline + clocks.late(began, write.ended(), allowed)};
 }
 
 void add_answer(Step& step, const AtomicOp& op, const Values& values, const Clocks& clocks, Exemptions allowed) {
   step.ended = op.ended();
+  step.clock_lag = clocks.late(step.began, step.ended, allowed);
   Transition& transition = step.transition;
   if (op.ttl) transition.lifetime = lifetime_of(op, step.began, clocks, allowed);
   transition.applied = op.answer.applied;
@@ -83,7 +85,16 @@ bool is_excused(const AtomicOp& item, const AtomicOp& write, const Clocks& clock
     return true;
   if (!allowed.has(Exemption::clock_uncertainty) || item.answer.found == true || !write.ttl) return false;
   const Lifetime lifetime = lifetime_of(write, write.began(), clocks, allowed);
-  return lifetime.earliest <= item.ended() && item.began() <= lifetime.latest;
+  return lifetime.earliest <= item.ended() &&
+         item.began() - clocks.late(item.began(), unbounded, allowed) <= lifetime.latest;
+}
+
+/// Clears each lag within which no deadline lies, so that its step does not count as excused.
+void drop_idle_lags(std::vector<Step>& steps) {
+  std::set<Instant> deadlines{never};
+  for (const Step& step : steps) deadlines.insert(step.transition.lifetime.latest);
+  for (Step& step : steps)
+    if (*deadlines.lower_bound(step.began - step.clock_lag) >= step.began) step.clock_lag = {};
 }
 
 /// Returns whether the key can have this version, and records that it has.
@@ -138,13 +149,14 @@ std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> i
     steps.push_back(step_in_doubt(id, op, values));
     steps.back().began = op.attempts.back().began;
   }
+  drop_idle_lags(steps);
   std::ranges::stable_sort(steps, {}, &Step::began);
   return steps;
 }
 
 std::optional<State> after(State state, const Step& step) {
   const Transition& transition = step.transition;
-  if (!step.in_doubt() && step.began > state.lifetime.latest) return std::nullopt;
+  if (!step.in_doubt() && step.began - step.clock_lag > state.lifetime.latest) return std::nullopt;
   auto next = transition.applied ? written(state, transition) : state;
   if (!next || !matches_answer(*next, transition)) return std::nullopt;
   if (transition.applied) return next;

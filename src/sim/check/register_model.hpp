@@ -63,6 +63,7 @@ struct Step {
   Instant began{};
   Instant ended{};
   Transition transition{};
+  Duration clock_lag{};  ///< by how much its node may underestimate the time
 
   /// A write in doubt applies at any time after it began, or never. Its TTL is not judged.
   bool in_doubt() const { return ended == never; }

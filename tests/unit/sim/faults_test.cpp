@@ -10,7 +10,8 @@ using namespace starling::sim;
 namespace {
 
 const Terrain five{.hosts = 5, .spare = 5, .forgetful = 2, .reserves = {}, .leavers = {}};
-const Terrain five_that_change{.hosts = 5, .spare = 5, .forgetful = 2, .reserves = {6, 7}, .leavers = {2, 3}};
+const Terrain five_that_change{
+    .hosts = 5, .spare = 5, .forgetful = 2, .reserves = {6, 7}, .leavers = {2, 3}, .changes_replica_count = true};
 
 std::vector<Fault> draw(std::uint64_t seed, const Terrain& terrain = five) {
   Random random(seed);

@@ -61,6 +61,13 @@ class Python(PlainDriver):
         except starling.Error as error:
             raise Failure(error.name, error.message, isinstance(error, starling.InDoubt)) from error
 
+    def place_of(self, key: str) -> tuple[starling.Bucket | starling.Collection, str]:
+        """Returns the bucket and the key; for COLLECTION/SORT_KEY, the collection and the sort key."""
+        name, is_item, sort_key = key.partition("/")
+        if is_item:
+            return self.bucket.collection(name), sort_key
+        return self.bucket, key
+
     def content(self, value: bytes | starling.Large) -> bytes:
         if not isinstance(value, starling.Large):
             return value
@@ -68,22 +75,25 @@ class Python(PlainDriver):
             return file.read()
 
     def get(self, key: str, quorum: str) -> Reading:
-        with self.calling() as bucket:
-            values, context = bucket.read(key, r=quorum or None)
+        keys, key = self.place_of(key)
+        with self.calling():
+            values, context = keys.read(key, r=quorum or None)
         return Reading(list(map(self.content, values)), context)
 
     def put(self, key: str, value: bytes, context: bytes, options: Write) -> bool:
         given: Fields = {"replace": True} if options.replace else {"seen": context}
         if options.ttl_ms:
             given["ttl"] = options.ttl_ms / 1000
+        keys, key = self.place_of(key)
         with self.calling() as bucket:
             if len(value) > REQUEST_BYTES_MAX:
                 return bool(bucket.upload(key, value, **given).stand_ins)
-            return bool(bucket.put(key, value, **given, **write_options(options)).stand_ins)
+            return bool(keys.put(key, value, **given, **write_options(options)).stand_ins)
 
     def delete(self, key: str, context: bytes, options: Write) -> bool:
-        with self.calling() as bucket:
-            return bool(bucket.delete(key, seen=context, **write_options(options)).stand_ins)
+        keys, key = self.place_of(key)
+        with self.calling():
+            return bool(keys.delete(key, seen=context, **write_options(options)).stand_ins)
 
     def touch(self, key: str, ttl_ms: int) -> bool:
         with self.calling() as bucket:

@@ -23,6 +23,7 @@ INJECTORS: dict[str, Inject] = {
     for name in group}
 RING_CHANGES = ("join", "leave", "wipe")
 DATA_LOSSES = ("bitflip", "truncate", "wipe", "rollback")
+DELAYING_MESSAGES = (*plans.NETWORK, "zonecut", "zonesplit", "freeze")
 GRACE_AFTER_RECOVERY = 1  # seconds, for clients to reconnect
 
 
@@ -69,7 +70,7 @@ def rounds(faults: Sequence[str], seed: int) -> Iterator[Round]:
 def injected(fault: str, lab: Lab, seed: int, progress: Progress, replicated_until: float) -> Iterator[None]:
     began = lab.history.now()
     effect = Effect("could not be injected", list(lab.members))
-    fields: dict[str, object] = {"moves": fault in RING_CHANGES}
+    fields: dict[str, object] = {"moves": fault in RING_CHANGES, "slow_network": fault in DELAYING_MESSAGES}
     try:
         with contextlib.contextmanager(INJECTORS[fault])(lab, random.Random(f"{seed} {fault}")) as effect:
             fields["detected"] = lab.history.now() + plans.DETECTION

@@ -10,28 +10,44 @@ from chaos.drivers.python import Python, connect, ring_of
 from chaos.lab.cluster import Lab
 from chaos.lab.host import Host
 from chaos.nodes import looks
-from chaos.workloads import steps, values
+from chaos.workloads import ranges, steps, values
 from chaos.workloads.load import Load
 
-CLOCK_ERROR = 2.0  # seconds by which a value may outlive its TTL
+CLOCK_ERROR = 0.5  # seconds by which a value may outlive its TTL, as the nodes share their processors with the clients
+CLOCK_ERROR_MAX = 2.5  # after a slow network
+
+
+def finish_watches(load: Load) -> None:
+    """Lets each watch catch up. It must then have had every value that the final queries find."""
+    for watch in (watch for session in list(load.sessions) for watch in session.watches.values()):
+        if not any(watch.poll() for _ in looks(every=1, patience=10)):
+            raise AssertionError(f"a watch of {watch.collection} does not catch up after the run")
+        watch.record(caught_up=load.history.now())
 
 
 def read_keys(load: Load) -> None:
+    finish_watches(load)
     for keys in load.keys.values():
         session = load.session("final", keys.workload.clients[0])
+
+        def read(key: str) -> object:
+            if keys.workload.has_collections:
+                return ranges.query(session, key)
+            return session.atomic("get", key) if keys.workload.is_atomic else session.get(key)
+
         for key in sorted(keys.used):
-            if not any(session.atomic("get", key) if keys.workload.is_atomic else session.get(key)
-                       for _ in looks(every=1, patience=10)):
+            if not any(read(key) for _ in looks(every=1, patience=10)):
                 raise AssertionError(f"the key {key} cannot be read after the run")
 
 
 def read_replicas(lab: Lab, load: Load) -> None:
     """Records each replica's copy of the plain keys. At r=one, a replica answers from its own disk."""
     if "expiry" in load.keys:
-        time.sleep(max(steps.SHORT_TTLS_MS) / 1000 + CLOCK_ERROR)  # nothing may expire between two of the reads
+        time.sleep(max(steps.SHORT_TTLS_MS) / 1000 + CLOCK_ERROR_MAX)  # nothing may expire between two of the reads
     bucket, driver = load.target.bucket, Python(load.target)
     ring = ring_of(load.target)
-    keys = [key for keys in load.keys.values() if not keys.workload.is_atomic for key in sorted(keys.used)]
+    keys = [key for keys in load.keys.values() if not keys.workload.is_atomic and not keys.workload.has_collections
+            for key in sorted(keys.used)]
 
     @functools.cache
     def name_of(key: str, value: bytes | starling.Large) -> str:
@@ -61,5 +77,8 @@ def delete_keys(load: Load) -> None:
             if keys.workload.is_atomic:
                 for key in keys.used:
                     bucket.atomic_delete(key)
+            elif keys.workload.has_collections:
+                for name in keys.used:
+                    bucket.collection(name).clear()
             else:
                 bucket.mdelete(keys.used)

@@ -43,7 +43,7 @@ def watch_machine(load: Load, progress: Progress, stopping: threading.Event) -> 
         if (stalled := load.history.now() - last - TICK) > STALL:
             nodes = [endpoint.node for endpoint in load.target.endpoints("client")]
             load.history.fault("stall", "this machine was too busy to run the clients", last, nodes,
-                               grace=min(stalled, GRACE))
+                               grace=min(stalled, GRACE), slow_network=True)
         progress.totals(sum(session.sent for session in load.sessions), sum(session.done for session in load.sessions))
         last = load.history.now()
 

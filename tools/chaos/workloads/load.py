@@ -17,7 +17,7 @@ from chaos.drivers.redis import Redis, RedisTransactions
 from chaos.trial.history import History
 from chaos.trial.plan import Plan
 from chaos.workloads.session import Session
-from chaos.workloads.steps import DATA_MODEL, WORKLOADS
+from chaos.workloads.steps import COLLECTIONS, DATA_MODEL, WORKLOADS
 
 DRIVERS: dict[str, type[Driver]] = {"python": Python, "http": Http, "kvcli": Kvcli, "redis": Redis,
                                     "redis-multi": RedisTransactions}
@@ -43,11 +43,16 @@ class Keys:
 def usable_features(target: Target) -> set[str]:
     with connect(target) as client:
         features = set(client.call("hello", {"errors": "map"}, timeout=20)["features"])
-        try:
-            client.call("atomic.get", "probe", {"bucket": target.bucket})
-        except starling.Error as error:
-            if not error.retryable:  # it waits for the end of an upgrade
-                features.discard(DATA_MODEL)
+        bucket = client.bucket(target.bucket)
+        for feature in DATA_MODEL, COLLECTIONS:
+            try:
+                if feature == DATA_MODEL:
+                    bucket.atomic_get("probe")
+                else:
+                    bucket.collection("probe").read("probe")
+            except starling.Error as error:
+                if not error.retryable:  # it waits for the end of an upgrade
+                    features.discard(feature)
     return features
 
 

@@ -39,6 +39,7 @@ class Session:
         self.names = (f"c{number}-{count}" for count in itertools.count(1))
         self.sent = self.done = 0
         self.single_copies: list[str] = []  # the keys of its writes with w=one
+        self.watches: dict[str, Any] = {}  # a ranges.Watch for each collection
 
     @property
     def plain(self) -> PlainDriver:
@@ -47,7 +48,7 @@ class Session:
 
     def attempts(self, op: str, began: float, last: Fields) -> list[Fields]:
         """Returns the attempts that the driver's library has repeated, and the last one."""
-        methods = (op, f"kv.{op}", "kv.upload_commit")  # not the pieces of a large value, or the ring
+        methods = (op, f"kv.{op}", f"item.{op}", "kv.upload_commit")  # not the pieces of a large value, or the ring
         attempts: list[Fields] = []
         for retry in self.driver.retries:
             if retry.method in methods:

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from chaos.drivers.driver import REQUEST_BYTES_MAX, Write
+from chaos.workloads import ranges
 from chaos.workloads.session import Seen, Session
 
 SHORT_TTLS_MS = (500, 1500, 3000)
@@ -38,6 +39,23 @@ def expiry(session: Session, key: str) -> None:
         session.touch(key, session.chance.choice([*SHORT_TTLS_MS, LONG_TTL_MS, 0]))
     elif (seen := session.get(key)) and action == "update":
         session.put(key, seen, Write(ttl_ms=session.chance.choice([*SHORT_TTLS_MS, LONG_TTL_MS])))
+
+
+def items(session: Session, collection: str) -> None:
+    chance = session.chance
+    action, = chance.choices(["item", "query", "count", "watch"], [55, 20, 5, 20])
+    prefix = chance.choice(["", "", "b"])
+    if action == "item":
+        plain(session, f"{collection}/{chance.choice(ranges.SORT_KEYS)}")
+    elif action == "query":
+        ranges.query(session, collection, prefix=prefix, start=chance.choice(["", "", "b2"]),
+                     reverse=chance.random() < 0.3, limit=chance.choice([2, 100]), keys_only=chance.random() < 0.2)
+    elif action == "count":
+        ranges.count(session, collection, prefix)
+    else:
+        if collection not in session.watches:
+            session.watches[collection] = ranges.Watch(session, collection)
+        session.watches[collection].poll()
 
 
 def large(session: Session, key: str) -> None:
@@ -82,14 +100,20 @@ class Workload(NamedTuple):
     def is_atomic(self) -> bool:
         return self.step is atomic
 
+    @property
+    def has_collections(self) -> bool:
+        return self.step is items
+
 
 DATA_MODEL = "atomic.get"  # arrived together with expiry and overwrite
+COLLECTIONS = "item.query"
 EVERY_CLIENT = ("python", "http", "kvcli")
 WORKLOADS = {
     "plain": Workload(plain, (*EVERY_CLIENT, "python", "http", "http", "http"), 8, 12),
     "quorums": Workload(quorums, (*EVERY_CLIENT, "http"), 4, 12),
     "overwrite": Workload(overwrite, EVERY_CLIENT, 2, 30, DATA_MODEL),
     "expiry": Workload(expiry, EVERY_CLIENT, 6, 20, DATA_MODEL),
+    "items": Workload(items, ("python", "python"), 2, 60, COLLECTIONS),
     "large": Workload(large, EVERY_CLIENT, 1, 4, "kv.upload"),
     "atomic": Workload(atomic, (*EVERY_CLIENT, "http", "http"), 3, 60, DATA_MODEL),
     "redis": Workload(atomic, ("redis", "redis-multi") * 2, 3, 60, DATA_MODEL),

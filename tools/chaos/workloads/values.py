@@ -4,13 +4,15 @@ import hashlib
 import random
 import re
 
-HEADER = re.compile(rb"<(?P<key>[\w-]{1,60}) (?P<name>c\d+-\d+) (?P<size>\d{1,8})>")
+HEADER = re.compile(rb"<(?P<key>[\w/-]{1,60}) (?P<name>c\d+-\d+) (?P<size>\d{1,8})>")
 
 
 def encode(key: str, name: str, size: int = 0) -> bytes:
-    """Returns a header and `size` bytes that follow from it."""
+    """Returns a header and `size` bytes that follow from it. Half of the values compress well."""
     header = f"<{key} {name} {size}>".encode()
-    return header + random.Random(header).randbytes(size)
+    chance = random.Random(header)
+    period = chance.choice([size, 16])
+    return header + (chance.randbytes(period) * (size // max(period, 1) + 1))[:size]
 
 
 def name_of(key: str, value: bytes) -> str:
