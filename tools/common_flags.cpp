@@ -6,6 +6,9 @@
 #include <optional>
 #include <utility>
 
+#include "base/duration_text.hpp"
+#include "base/host_port.hpp"
+
 namespace starling::tools {
 namespace {
 
@@ -24,19 +27,6 @@ std::optional<api::Level> level_of(std::string_view word) {
   const auto number = number_in(word);
   if (!number || !number->second.empty() || number->first == 0 || number->first > UINT32_MAX) return {};
   return api::Level::number(static_cast<std::uint32_t>(number->first));
-}
-
-std::optional<std::chrono::milliseconds> duration_of(std::string_view word) {
-  constexpr std::pair<std::string_view, std::uint64_t> units[]{
-      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
-  constexpr std::uint64_t most = std::uint64_t{1} << 40;  // decades
-  const auto number = number_in(word);
-  if (!number || number->first > most) return {};
-  std::string_view unit = number->second;
-  unit.remove_prefix(std::min(unit.find_first_not_of(' '), unit.size()));
-  for (const auto& [name, ms] : units)
-    if (unit == name && number->first <= INT64_MAX / ms) return std::chrono::milliseconds(number->first * ms);
-  return {};
 }
 
 CLI::Validator check(std::function<bool(const std::string&)> good, const std::string& wanted) {
@@ -84,11 +74,13 @@ CLI::Option* add_flag(CLI::App& app, const protocol::Option& option,
   using std::chrono::milliseconds;
   const bool ttl = option.type == protocol::Type::ttl;  // whose zero is written "never"
   const milliseconds least(ttl ? 1 : option.min), most(option.max);
-  const auto is_time = [=](const std::string& word) { return (ttl && word == "never") || duration_of(word) >= least; };
-  const auto time_of = [](const std::string& word) { return duration_of(word).value_or(milliseconds()); };
+  const auto is_time = [=](const std::string& word) {
+    return (ttl && word == "never") || parse_duration_text(word) >= least;
+  };
+  const auto time_of = [](const std::string& word) { return parse_duration_text(word).value_or(milliseconds()); };
   return add_flag(app, option, [set = std::move(set), time_of](const std::string& word) { set(time_of(word)); })
       ->check(check(is_time, std::string(ttl ? "neither 'never' nor" : "not") +
-                                 " a positive time with its unit, like 30s, 10m, 12h or 7d"))
+                                 " a positive time with its unit, like 30s, 10m, 1h30m or 7d"))
       ->check(check([=](const std::string& word) { return time_of(word) <= most; },
                     "more than " + std::to_string(option.max) + "ms"))
       ->option_text(ttl ? "TIME|never" : "TIME");
@@ -105,15 +97,21 @@ CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, std::functi
 
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,
                           const std::string& help) {
-  const auto set = [&into](const std::string& word) { into = duration_of(word).value(); };
+  const auto set = [&into](const std::string& word) { into = parse_duration_text(word).value(); };
   return app.add_option_function<std::string>(names, set, help)
-      ->check(check([](const std::string& word) { return duration_of(word).has_value(); },
-                    "not a time with its unit, like 500ms, 5s or 2m"));
+      ->check(check([](const std::string& word) { return parse_duration_text(word).has_value(); },
+                    "not a time with its unit, like 500ms, 5s, 1h30m or 7d"));
+}
+
+CLI::Option* as_node_list(CLI::Option* option) {
+  return option->delimiter(',')->envname("STARLING_NODE")->transform([](const std::string& address) {
+    return with_port(address, standard_client_port);
+  });
 }
 
 void add_login(CLI::App& app, std::string& login, std::string& cluster_key) {
-  CLI::Option* file = app.add_option("--login", login, "Log in to a secured cluster with this file; or STARLING_LOGIN")
-                          ->option_text("FILE");
+  CLI::Option* file =
+      app.add_option("--login", login, "Log in with this file or its content; or STARLING_LOGIN")->option_text("FILE");
   app.add_option("--cluster-key", cluster_key, "Log in as an administrator with this key; or STARLING_CLUSTER_KEY")
       ->option_text("FILE")
       ->excludes(file);

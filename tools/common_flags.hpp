@@ -36,9 +36,12 @@ CLI::Option* add_flag(CLI::App& app, const protocol::Option& option, T& into) {
   return add_flag(app, option, std::function([&into](Parsed value) { into = static_cast<Plain>(value); }));
 }
 
-/// A flag that takes a time with its unit, like 500ms, 5s or 2m.
+/// A flag that takes a duration (base/duration_text.hpp).
 CLI::Option* add_duration(CLI::App& app, const std::string& names, std::chrono::milliseconds& into,
                           const std::string& help);
+
+/// Makes a flag take client addresses, separated by commas and with the standard port by default, or STARLING_NODE.
+CLI::Option* as_node_list(CLI::Option* option);
 
 /// Adds --login and --cluster-key, which exclude each other, for the ClientOptions fields of those names. Neither reads
 /// STARLING_LOGIN: Client::open() does.

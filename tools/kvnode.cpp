@@ -13,6 +13,7 @@
 #include "runtime/disk/convert_storage.hpp"
 #include "runtime/process.hpp"
 #include "runtime/serve.hpp"
+#include "security/secret.hpp"
 
 /// kvnode: one node of a Starling cluster.
 
@@ -59,12 +60,13 @@ int main(int argc, char** argv) {
   app.allow_extras();  // the keys: read_flags() knows them, and what was meant by a wrong one
   CLI11_PARSE(app, argc, argv);
 
-  for (const std::string& warning : starling::runtime::variable_warnings(starling::runtime::setting_variables()))
-    fmt::print(stderr, "kvnode: {}\n", warning);
   const std::vector<std::string> flags = app.remaining();
   auto settings = starling::runtime::load_settings(file, flags);
+  if (!settings || print_config || convert_to)  // otherwise they go to the log, in its format
+    for (const std::string& warning : starling::runtime::variable_warnings(starling::runtime::setting_variables()))
+      fmt::print(stderr, "kvnode: {}\n", warning);
   if (!settings) {
-    fmt::print(stderr, "kvnode: {}\n", settings.error().message);
+    fmt::print(stderr, "kvnode: {}\n", starling::security::hide_secrets(settings.error().message));
     return 2;
   }
   if (print_config) {

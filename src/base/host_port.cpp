@@ -1,5 +1,7 @@
 #include "base/host_port.hpp"
 
+#include <arpa/inet.h>
+
 #include <algorithm>
 #include <charconv>
 
@@ -35,6 +37,26 @@ Result<HostPort> parse_host_port(std::string_view text) {
   if (wrong != std::errc() || end != digits.data() + digits.size() || port == 0)
     return refuse(": a port is a number from 1 to 65535");
   return HostPort{std::string(host), port};
+}
+
+std::string with_port(std::string_view text, std::uint16_t port) {
+  constexpr std::string_view blanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
+  const std::string address(text.substr(0, text.find_last_not_of(blanks) + 1));
+  in_addr ipv4{};
+  const bool is_host = is_host_name(address) || inet_pton(AF_INET, address.c_str(), &ipv4) == 1 ||
+                       (address.starts_with('[') && address.ends_with(']'));
+  return is_host ? address + ':' + std::to_string(port) : address;
+}
+
+std::vector<std::string> split_addresses(std::string_view list, std::uint16_t port) {
+  std::vector<std::string> addresses;
+  while (!list.empty()) {
+    const std::string_view item = list.substr(0, list.find(','));
+    if (std::string address = with_port(item, port); !address.empty()) addresses.push_back(std::move(address));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
+  }
+  return addresses;
 }
 
 bool is_host_name(std::string_view host) {

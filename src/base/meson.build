@@ -8,7 +8,7 @@ if host_machine.cpu_family() == 'x86_64'
 endif
 
 base_lib = static_library('base',
-  'address.cpp', 'address_kind.cpp', 'base64.cpp', 'crc32.cpp', 'ensure.cpp', 'error.cpp', 'hash.cpp', 'host_port.cpp', 'ids.cpp', 'mac.cpp', 'random.cpp', 'spelling.cpp',
+  'address.cpp', 'address_kind.cpp', 'base64.cpp', 'crc32.cpp', 'duration_text.cpp', 'ensure.cpp', 'error.cpp', 'hash.cpp', 'host_port.cpp', 'ids.cpp', 'mac.cpp', 'random.cpp', 'spelling.cpp',
   'compression.cpp', 'printable.cpp', 'secret_box.cpp', 'utf8.cpp', 'words.cpp',
   include_directories: src_include, cpp_args: hash_args, link_with: hash_libs,
   dependencies: [xxhash, sodium, zstd, common])

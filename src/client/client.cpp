@@ -4,6 +4,7 @@
 #include <random>
 #include <system_error>
 
+#include "base/duration_text.hpp"
 #include "base/request_name.hpp"
 #include "client/forks.hpp"
 #include "client/implementation.hpp"
@@ -36,6 +37,8 @@ void fill_in(ClientOptions& options) {
     if ((options.*member).count() <= 0) options.*member = standard.*member;
     options.*member = std::min(options.*member, longest_wait);
   }
+  for (const std::string& list : std::exchange(options.nodes, {}))
+    std::ranges::move(split_addresses(list, standard_client_port), std::back_inserter(options.nodes));
   if (options.calls_max == 0) options.calls_max = standard.calls_max;
   if (const char* zone = secure_getenv("STARLING_ZONE"); zone != nullptr && !options.zone) options.zone = zone;
 }
@@ -58,6 +61,11 @@ void read_first(auto& impl, CollectionName collection, std::string_view key, Wri
 }
 
 }  // namespace
+
+Result<std::chrono::milliseconds> parse_duration(std::string_view text) {
+  if (const auto duration = parse_duration_text(text)) return *duration;
+  return refuse(ErrorCode::invalid, "'" + std::string(text) + "' is not " + std::string(duration_examples));
+}
 
 Result<Client> Client::open(ClientOptions options) {
   fill_in(options);

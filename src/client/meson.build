@@ -22,7 +22,8 @@ if not get_option('fuzzers')
   library = library('starling',
     security_client_sources, '../base/base64.cpp', '../base/crc32.cpp',
     '../base/ensure.cpp', '../base/error.cpp', '../base/hash.cpp', '../base/host_port.cpp', '../base/ids.cpp',
-    '../base/random.cpp', '../names/look_ups.cpp', '../wire/msgpack_reader.cpp', '../wire/msgpack_scan.cpp',
+    '../base/duration_text.cpp', '../base/random.cpp', '../names/look_ups.cpp', '../text/text_encoding.cpp',
+    '../wire/msgpack_reader.cpp', '../wire/msgpack_scan.cpp',
     programs ? [] : client_sources,
     objects: programs ? client_lib.extract_all_objects(recursive: false) : [],
     override_options: ['unity=on', 'unity_size=100'],  # a third of the compiler's time

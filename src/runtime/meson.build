@@ -3,7 +3,7 @@ runtime_settings_lib = static_library('runtime_settings',
   'config/config.cpp', 'config/advertised.cpp', 'config/flags.cpp', 'config/suggest_key.cpp', 'config/settings_keys.cpp', 'config/settings_help.cpp',
   'config/environment.cpp', 'config/live_settings.cpp', 'config/toml_mistakes.cpp', 'config/units.cpp', 'config/value_forms.cpp',
   include_directories: src_include,
-  dependencies: [node, storage, fmt, tomlplusplus])
+  dependencies: [node, security, storage, fmt, tomlplusplus])
 runtime_settings = declare_dependency(link_with: runtime_settings_lib, include_directories: src_include,
   dependencies: [node, storage])
 

@@ -8,6 +8,7 @@
 
 #include "base/words.hpp"
 #include "runtime/auth/secured_mark.hpp"
+#include "runtime/config/environment.hpp"
 #include "runtime/config/units.hpp"
 #include "runtime/disk/open_storage.hpp"
 #include "runtime/disk/storage_location.hpp"
@@ -83,8 +84,16 @@ Error with_inode_advice(Error error, const Settings& settings) {
   return error;
 }
 
-void report_boot(const storage::BootRecord& boot, bool left_alone, Log& log) {
-  if (boot.fresh) log.info("the data directory is new: this is a new node");
+void report_boot(const Settings& settings, const storage::BootRecord& boot, bool left_alone, Log& log) {
+  std::error_code ignored;
+  const std::string directory =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(settings.node.data_dir, ignored), ignored);
+  if (settings.storage.engine == EngineKind::memory)
+    log.info("the data is in memory only: this is a new node");
+  else if (boot.fresh)
+    log.info("the data directory is new: this is a new node. Its data is in " + directory);
+  else
+    log.info("the data is in " + directory);
   if (left_alone)
     log.info("this node was an empty single-node cluster and cluster.seeds names others: joining them as a new node");
   if (boot.unclean_stop && boot.damage.empty())
@@ -238,11 +247,12 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   const LogFile log_file;
   prepare_process();
   install_sighup_handler();
+  Log waiting_log(settings.log.level, settings.log.format, settings.node.name);
+  for (const std::string& warning : variable_warnings(setting_variables())) waiting_log.warning(warning);
   if (auto allowed = check_secured_mark(settings); !allowed) return allowed;
   // Before the storage is opened: a start that fails later counts as an unclean stop.
   if (auto usable = Credentials::load(settings, NodeId{1}, {}); !usable) return std::unexpected(usable.error());
   StartJob start;
-  Log waiting_log(settings.log.level, settings.log.format, settings.node.name);
   const auto found = wait_for_endpoints(settings, waiting_log);
   if (!found) return std::unexpected(found.error());
   if (!*found) return {};
@@ -264,7 +274,7 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   }
 
   Log log(settings.log.level, settings.log.format, to_string(boot.node));
-  report_boot(boot, left_alone, log);
+  report_boot(settings, boot, left_alone, log);
   if (!settings.storage.cache_bytes)
     log.info(fmt::format("storage.cache is \"auto\": it grows with the data, up to {}", size_text(cache.bytes)));
   const storage::Sending sending = sending_of(settings);

@@ -43,7 +43,7 @@ class Addresses(harness.SystemTest):
             ("listen.peer", "127.0.0.1:0", "listen.peer"),
             ("announce.client", "0.0.0.0:4701", "announce.client: 0.0.0.0:4701 is no address that others can reach"),
             ("announce.peer", "10.0.0.300:4702", "neither an IP address nor a host name"),
-            ("cluster.seeds", "db-1", "cluster.seeds"),
+            ("cluster.seeds", "db-1:port", "cluster.seeds"),
         ):
             node = self.node("wrong", **{key: value})
             node.launch()

@@ -398,6 +398,7 @@ class Commands(unittest.TestCase):
         self.assertIn("n4 12 of 76 120 12 MB 1.0 MB/s waits for n2, n3".split(), rows)
         self.assertIn(["n5", "127.0.0.1:9", ident("n5")], rows)
         self.assertIn("! n2 is down\n  → start it", out)
+        self.assertLess(out.index("! n2 is down"), out.index("No members any more"))
         self.assertIn("No members any more: n0 (left)", out)
         shown = json.loads(self.run_on(node, "-f", "json", "cluster", "status", code=ERROR)[0])
         self.assertEqual((shown["change"]["newcomers"][0]["arrived"], shown["waiting"][0]["name"]), (12, "n5"))

@@ -21,6 +21,13 @@ class OneNode(harness.SystemTest):
             client.put("k", "v")
             self.assertEqual(client.value("k"), b"v")
 
+    def test_it_logs_where_its_data_is_and_warns_of_unknown_variables(self):
+        with mock.patch.dict(os.environ, KVNODE_SERVICE_HOST="10.0.0.1", KVNODE_LISTEN_PORT="4701"):
+            node = self.lone_node()
+        log = node.log.read_text()
+        self.assertIn(f"Its data is in {node.directory.resolve() / 'data'}", log)
+        self.assertIn("KVNODE_LISTEN_PORT is not a setting", log)
+
     def test_it_counts_what_happens_each_thing_under_one_name(self):
         node = self.lone_node()
         with node.connect() as client:

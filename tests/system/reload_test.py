@@ -52,7 +52,7 @@ class Reload(harness.SystemTest):
 
     def test_a_wrong_configuration_is_refused_in_words_and_changes_nothing(self):
         node = self.configured("")
-        node.configure("[log]\nlevel = 'error'\n[quorum]\ntimeout = '2 s'\n")
+        node.configure("[log]\nlevel = 'error'\n[quorum]\ntimeout = '2 secs'\n")
         self.assertIn("nothing is changed", node.hang_up('write "2s"'))
         node.configure("")
         node.hang_up("nothing has changed")

@@ -56,9 +56,8 @@ Examples:
   kvbench floor --dir /var/tmp --keys 1000000)";
 
 void add_what(CLI::App& app, Plan& plan) {
-  app.add_option("--nodes", plan.nodes, "Client addresses; connections are spread evenly over them")
-      ->delimiter(',')
-      ->envname("STARLING_NODE")
+  tools::as_node_list(
+      app.add_option("--nodes", plan.nodes, "Client addresses; connections are spread evenly over them"))
       ->option_text("HOST:PORT,... [127.0.0.1:4701]");
   tools::add_zone(app, plan.zone);
   tools::add_login(app, plan.login, plan.cluster_key);

@@ -48,6 +48,7 @@ void add_flags(CLI::App& app, Plan& plan) {
          "The servers, for Redis with the slots of each master")
       ->required()
       ->delimiter(',')
+      ->allow_extra_args(false)
       ->option_text("HOST:PORT[/FIRST-LAST],...");
   app.add_option("--workload", plan.workload, "What to do")
       ->required()

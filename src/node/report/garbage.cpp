@@ -36,7 +36,7 @@ GarbageWait wait_for_members(const std::vector<NodeId>& nodes, const ring::Ring&
     return {"member", names + " to return, because the other replicas are no majority"};
   if (std::ranges::all_of(nodes, [&](NodeId node) { return ring.is_fenced(node); }))
     return {"member", fmt::format("the exclusion of {}, which needs all other replicas complete", names)};
-  return {"member", names + " to return or be excluded: 'kvcli reclaim' does that now"};
+  return {"member", names + " to return; if that will take hours, 'kvcli reclaim' frees them without waiting"};
 }
 
 }  // namespace

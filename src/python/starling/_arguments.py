@@ -5,17 +5,22 @@ from __future__ import annotations
 import datetime
 import inspect
 import math
+import re
 from typing import Any, Dict, Iterable, List, TypeVar, Union
 
 from ._table import METHODS
 
 T = TypeVar("T")
-#: A time to live: seconds or a timedelta, and math.inf for never.
-Ttl = Union[float, datetime.timedelta]
+#: Seconds, a timedelta, or text as in settings and flags, such as "500ms", "7d" or "1h30m".
+Duration = Union[float, datetime.timedelta, str]
+#: A time to live; math.inf for never.
+Ttl = Duration
 
 BINARY = (bytes, bytearray, memoryview)
 TEXT = (str, *BINARY)
 _TIMEOUT_MAX = 1e9  # stands for infinity, which has no value in milliseconds
+_UNIT_MS = {"d": 86_400_000, "h": 3_600_000, "m": 60_000, "s": 1000, "ms": 1}
+_DURATION = re.compile("".join(f"(?:([0-9]+) *{unit} *)?" for unit in _UNIT_MS))
 _DEFAULT_TYPES = {**METHODS["kv.get"].options, **METHODS["kv.put"].options}
 
 
@@ -53,9 +58,19 @@ def check_function(name: str, function: object, optional: bool = False) -> None:
         raise wrong_type(name, "a function", function)
 
 
-def check_timeout(name: str, seconds: object) -> float:
-    if isinstance(seconds, bool) or not isinstance(seconds, (int, float)):
-        raise wrong_type(name, "a number of seconds", seconds)
+def to_seconds(name: str, duration: object) -> float:
+    """Converts a Duration."""
+    if isinstance(duration, datetime.timedelta):
+        return duration.total_seconds()
+    if isinstance(duration, str) and duration and (parts := _DURATION.fullmatch(duration)):
+        return sum(int(number) * ms for number, ms in zip(parts.groups("0"), _UNIT_MS.values())) / 1000
+    if isinstance(duration, bool) or not isinstance(duration, (int, float)):
+        raise wrong_type(name, 'a number of seconds, a timedelta or a duration like "1h30m"', duration)
+    return duration
+
+
+def check_timeout(name: str, timeout: object) -> float:
+    seconds = to_seconds(name, timeout)
     if not seconds > 0:
         raise ValueError(f"{name} must be more than 0 seconds")
     return min(float(seconds), _TIMEOUT_MAX)
@@ -63,9 +78,7 @@ def check_timeout(name: str, seconds: object) -> float:
 
 def check_wait(name: str, wait: object) -> float:
     """Returns seconds, and math.inf for None. A wait of 0 or less has already ended."""
-    seconds = math.inf if wait is None else wait.total_seconds() if isinstance(wait, datetime.timedelta) else wait
-    if not isinstance(seconds, (int, float)):
-        raise wrong_type(name, "a number of seconds", wait)
+    seconds = math.inf if wait is None else float(wait) if isinstance(wait, bool) else to_seconds(name, wait)
     if math.isnan(seconds):
         raise ValueError(f"{name} must be a number of seconds, not NaN")
     return float(seconds)
@@ -73,9 +86,7 @@ def check_wait(name: str, wait: object) -> float:
 
 def check_ttl(ttl: object) -> int:
     """Returns milliseconds, and 0 for never."""
-    seconds = ttl.total_seconds() if isinstance(ttl, datetime.timedelta) else ttl
-    if isinstance(seconds, bool) or not isinstance(seconds, (int, float)):
-        raise wrong_type("ttl", "a number of seconds or a timedelta", ttl)
+    seconds = to_seconds("ttl", ttl)
     if not seconds > 0:
         raise ValueError("ttl must be more than 0 seconds; math.inf means that the value never expires")
     return 0 if seconds == math.inf else check_integer("ttl", max(round(seconds * 1000), 1))

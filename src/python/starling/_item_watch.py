@@ -8,7 +8,7 @@ import time
 from typing import Any, Callable, Dict, List, Optional, Tuple
 
 from . import _protocol as protocol
-from ._arguments import check_token, check_wait, to_bytes
+from ._arguments import Duration, check_token, check_wait, to_bytes
 from ._errors import Error, Refused, is_outage
 from ._items import Selection
 from ._operations import TIMEOUT, Operations, Steps
@@ -31,7 +31,7 @@ def current_position(ops: Operations, selection: Selection) -> Steps[bytes]:
 
 class _ItemWatchSteps:
     def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, selection: Selection,
-                 position: Optional[bytes], wait: Optional[float]) -> None:
+                 position: Optional[bytes], wait: Optional[Duration]) -> None:
         self._run = run
         self._ops = operations
         self._selection = selection

@@ -7,7 +7,7 @@ import math
 from contextlib import suppress
 from typing import Any, Callable, NoReturn, Optional
 
-from ._arguments import Ttl, check_wait, to_bytes
+from ._arguments import Duration, Ttl, check_wait, to_bytes
 from ._claim import Claim
 from ._errors import Error, LockError
 from ._operations import Operations, Steps, Text
@@ -16,7 +16,7 @@ LEASE = 30.0
 
 
 class _LockSteps:
-    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, name: Text, wait: Optional[float],
+    def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, name: Text, wait: Optional[Duration],
                  min_hold: Ttl = 0) -> None:
         if not operations.options.ttl:
             raise ValueError("a lock needs a finite ttl, or a crashed holder would keep it forever")
@@ -58,7 +58,7 @@ class _LockSteps:
     def _fail_busy(self) -> NoReturn:
         raise LockError("LOCK_BUSY", f"the lock {self._name!r} was not free within {self._wait:g} s", retryable=True)
 
-    def _wait_lost(self, timeout: Optional[float]) -> Steps[bool]:
+    def _wait_lost(self, timeout: Optional[Duration]) -> Steps[bool]:
         return (self._claim or self._held()).wait_lost(check_wait("timeout", timeout))
 
     def _exit(self, block_raised: bool) -> Steps[None]:
@@ -94,7 +94,7 @@ class Lock(_LockSteps):
         """Frees the lock, or lets it expire when `min_hold` ends. Raises LockError if the lease has ended."""
         self._run(self._held().release())
 
-    def wait_lost(self, timeout: Optional[float] = None) -> bool:
+    def wait_lost(self, timeout: Optional[Duration] = None) -> bool:
         """Returns True as soon as the lease has run out or was taken away; False after `timeout` or a release."""
         return bool(self._run(self._wait_lost(timeout)))
 
@@ -125,7 +125,7 @@ class AsyncLock(_LockSteps):
     async def release(self) -> None:
         await self._run(self._held().release())
 
-    async def wait_lost(self, timeout: Optional[float] = None) -> bool:
+    async def wait_lost(self, timeout: Optional[Duration] = None) -> bool:
         return bool(await self._run(self._wait_lost(timeout)))
 
     async def __aenter__(self) -> AsyncLock:

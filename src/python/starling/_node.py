@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from typing import Dict, Tuple
+from typing import Dict, List, Tuple
 
 from ._arguments import wrong_type
 from ._protocol import Responses, pack
@@ -110,3 +110,9 @@ def parse_address(text: object) -> Address:
             or not 0 < int(port) < 65536:
         raise ValueError(f"{text!r} is not a node address: use HOST:PORT, as in 127.0.0.1:4701")
     return host, int(port)
+
+
+def parse_addresses(text: object) -> List[Address]:
+    """Parses one address, or several that are separated by commas."""
+    items = [item.strip() for item in text.split(",") if item.strip()] if isinstance(text, str) else []
+    return [parse_address(item) for item in items] or [parse_address(text)]

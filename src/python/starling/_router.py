@@ -8,7 +8,7 @@ from typing import Dict, Iterable, List, Optional, Set, Union
 
 from ._arguments import TEXT, to_bytes
 from ._login import LoginSource
-from ._node import Address, Node, State, parse_address
+from ._node import Address, Node, State, parse_address, parse_addresses
 from ._placement import Member, Ring
 from ._protocol import Request
 
@@ -24,7 +24,8 @@ class Cluster:
     def __init__(self, nodes: Iterable[Addresses], client_name: str, login: Optional[LoginSource] = None,
                  zone: Optional[str] = None) -> None:
         groups = [node if isinstance(node, Iterable) and not isinstance(node, TEXT) else [node] for node in nodes]
-        self.seeds = [parse_address(text) for group in groups or [["127.0.0.1:4701"]] for text in group]
+        self.seeds = [address for group in groups or [["127.0.0.1:4701"]] for text in group
+                      for address in parse_addresses(text)]
         if not self.seeds:
             raise ValueError("the list of nodes is empty: give at least one HOST:PORT")
         self.client_name = to_bytes(client_name, "name").decode()

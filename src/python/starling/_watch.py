@@ -9,7 +9,7 @@ from typing import Any, Callable, List, Optional
 
 from . import _atomic as atomic
 from . import _protocol as protocol
-from ._arguments import check_integer, check_wait, to_bytes
+from ._arguments import Duration, check_integer, check_wait, to_bytes
 from ._errors import Error, is_outage
 from ._operations import Operations, Steps, Text
 from ._values import Atomic
@@ -55,7 +55,7 @@ def next_state(ops: Operations, key: bytes, version: int, deadline: float, may_p
 
 class _WatchSteps:
     def __init__(self, run: Callable[[Steps[Any]], Any], operations: Operations, key: Text, version: Optional[int],
-                 wait: Optional[float]) -> None:
+                 wait: Optional[Duration]) -> None:
         self._run = run
         self._ops = operations
         self._key = to_bytes(key)

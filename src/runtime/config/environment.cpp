@@ -21,6 +21,11 @@ std::string variable_of(std::string_view key) {
   return name;
 }
 
+const Key& nearest_key(const std::string& variable) {
+  return *std::ranges::min_element(known_keys(), {},
+                                   [&](const Key& key) { return edits(variable, variable_of(key.name)); });
+}
+
 bool names_a_section(const std::string& variable) {
   return std::ranges::any_of(known_keys(),
                              [&](const Key& key) { return variable.starts_with(variable_of(key.section()) + '_'); });
@@ -39,15 +44,10 @@ Variables setting_variables() {
 }
 
 Result<> read_variables(Settings& settings, const Variables& variables) {
-  for (const auto& variable : variables) {
-    const std::string& name = variable.first;
-    if (!names_a_section(name)) continue;
-    const auto nearest =
-        std::ranges::min_element(known_keys(), {}, [&](const Key& key) { return edits(name, variable_of(key.name)); });
-    if (variable_of(nearest->name) != name)
-      return fail(ErrorCode::invalid,
-                  fmt::format("the variable {} is not a setting; did you mean {}?", name, variable_of(nearest->name)));
-    if (auto set = nearest->set(settings, variable.second); !set)
+  for (const auto& [name, value] : variables) {
+    const Key& key = nearest_key(name);
+    if (variable_of(key.name) != name) continue;
+    if (auto set = key.set(settings, value); !set)
       return fail(ErrorCode::invalid, fmt::format("{}: {}", name, set.error().message));
   }
   return {};
@@ -55,10 +55,13 @@ Result<> read_variables(Settings& settings, const Variables& variables) {
 
 std::vector<std::string> variable_warnings(const Variables& variables) {
   std::vector<std::string> warnings;
-  for (const auto& [name, value] : variables)
-    if (!names_a_section(name))
-      warnings.push_back(fmt::format(
-          "the variable {} is not a setting, and has no effect. Settings are named like KVNODE_CLUSTER_SEEDS", name));
+  for (const auto& [name, value] : variables) {
+    const std::string nearest = variable_of(nearest_key(name).name);
+    if (nearest == name) continue;
+    warnings.push_back(fmt::format(
+        "the variable {} is not a setting, and has no effect{}", name,
+        names_a_section(name) ? "; did you mean " + nearest + "?" : ". Settings are named like KVNODE_CLUSTER_SEEDS"));
+  }
   return warnings;
 }
 

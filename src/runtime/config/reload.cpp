@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "runtime/config/live_settings.hpp"
+#include "security/secret.hpp"
 
 namespace starling::runtime {
 
@@ -14,7 +15,8 @@ void Reload::run() {
       log_.error(reopened->error().message);
   }
   const auto refuse = [this](const Error& error) {
-    log_.error("the configuration cannot be reloaded, and nothing is changed: " + error.message);
+    log_.error("the configuration cannot be reloaded, and nothing is changed: " +
+               security::hide_secrets(error.message));
   };
   const auto wanted = read_();
   if (!wanted) return refuse(wanted.error());

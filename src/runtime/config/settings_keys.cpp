@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/host_port.hpp"
 #include "base/spelling.hpp"
 #include "ring/ring.hpp"
 
@@ -71,25 +72,24 @@ std::vector<Key> node_keys() {
 }
 
 std::vector<Key> address_keys() {
-  const TextForm address{.word = "HOST:PORT"};
   return {
       key(
-          "listen.client", address, [](auto& s) -> auto& { return s.listen.client; },
+          "listen.client", AddressForm(standard_client_port), [](auto& s) -> auto& { return s.listen.client; },
           "The listener for MessagePack-RPC clients. The host is an IP address or a name of this machine; startup "
           "waits until the name resolves."),
       key(
-          "listen.peer", address, [](auto& s) -> auto& { return s.listen.peer; },
+          "listen.peer", AddressForm(standard_peer_port), [](auto& s) -> auto& { return s.listen.peer; },
           "The listener for other nodes, TCP and UDP. It must differ from listen.client."),
       key(
-          "listen.http", address, [](auto& s) -> auto& { return s.listen.http; },
+          "listen.http", AddressForm(4703), [](auto& s) -> auto& { return s.listen.http; },
           "The listener for the HTTP API, the status page and the metrics; \"\" disables it. If the default address is "
           "in use, the node runs without HTTP."),
       key(
-          "listen.text", address, [](auto& s) -> auto& { return s.listen.text; },
+          "listen.text", AddressForm(4704), [](auto& s) -> auto& { return s.listen.text; },
           "The listener for the plain text protocol (GET, PUT and DEL, as with nc). Disabled if unset.",
           "127.0.0.1:4704"),
       key(
-          "listen.redis", address, [](auto& s) -> auto& { return s.listen.redis; },
+          "listen.redis", AddressForm(6379), [](auto& s) -> auto& { return s.listen.redis; },
           "The listener for Redis clients. Disabled if unset.", "127.0.0.1:6379"),
       while_running(key(
           "listen.insecure", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
@@ -98,12 +98,12 @@ std::vector<Key> address_keys() {
           "Needed for listeners beyond loopback without security.cluster_key, and while a running cluster is being "
           "secured.")),
       key(
-          "announce.client", address, [](auto& s) -> auto& { return s.announce.client; },
+          "announce.client", AddressForm(standard_client_port), [](auto& s) -> auto& { return s.announce.client; },
           "The address that clients connect to, in a container or behind NAT. If unset, the host of announce.peer with "
           "the port of listen.client.",
           "db-1.example:4701"),
       key(
-          "announce.peer", address, [](auto& s) -> auto& { return s.announce.peer; },
+          "announce.peer", AddressForm(standard_peer_port), [](auto& s) -> auto& { return s.announce.peer; },
           "The address that other nodes connect to. If unset, listen.peer; for 0.0.0.0, the machine's address if it "
           "has only one.",
           "db-1.example:4702"),
@@ -111,12 +111,12 @@ std::vector<Key> address_keys() {
 }
 
 std::vector<Key> security_keys() {
-  const TextForm file{.word = "FILE"};
+  const SecretForm file;
   return all_while_running({
       key(
           "security.cluster_key", file, [](auto& s) -> auto& { return s.security.cluster_key; },
           "The key file from `kvcli security init`, the same on all nodes. With it, all traffic is encrypted and "
-          "clients must log in. The file is reread every two seconds.",
+          "clients must log in. The file is reread every two seconds. Its content may stand in place of the path.",
           "/etc/starling/cluster.key"),
       key(
           "security.certificate", file, [](auto& s) -> auto& { return s.security.certificate; },
@@ -128,7 +128,9 @@ std::vector<Key> security_keys() {
           "The private key of security.certificate, in PEM without a passphrase.", "/etc/starling/privkey.pem"),
       key(
           "security.client_ca", file, [](auto& s) -> auto& { return s.security.client_ca; },
-          "The authorities, in PEM, whose client certificates log in as the user in their common name. It is reread like the key.", "/etc/starling/client-ca.pem"),
+          "The authorities, in PEM, whose client certificates log in as the user in their common name. It is reread "
+          "like the key.",
+          "/etc/starling/client-ca.pem"),
       key(
           "security.text_user", TextForm{.word = "NAME", .bytes_max = 64},
           [](auto& s) -> auto& { return s.security.text_user; },
@@ -157,7 +159,8 @@ std::vector<Key> limit_keys() {
           "1000"),
       key(
           "limits.user_requests", NumberForm{1, 50'000}, [](auto& s) -> auto& { return s.limits.user_requests; },
-          "The requests that each user may have in flight on this node. Pipelines and batches slow down at half of it."),
+          "The requests that each user may have in flight on this node. Pipelines and batches slow down at half of "
+          "it."),
       key(
           "limits.user_bytes", SizeOrAutoForm{{1ULL << 20}}, [](auto& s) -> auto& { return s.limits.user_bytes; },
           "The memory for each user's requests and unread answers. auto is three quarters of what the node has for all "
@@ -204,14 +207,15 @@ std::vector<Key> cluster_keys() {
           ChoiceForm<InitMode>{{"auto", InitMode::automatic}, {"true", InitMode::always}, {"false", InitMode::never}},
           [](auto& s) -> auto& { return s.cluster.init; },
           "Whether a new node creates a cluster of one. \"auto\": only if it has no seeds. true: also if all seeds "
-          "answer that they are in none. false: never; it waits for `kvcli cluster join` or `kvcli cluster init`."),
+          "answer that they are in none. false: never; it waits for `kvcli cluster join` or `kvcli cluster init`, "
+          "unless it replaces a member's lost disk."),
       key(
           "cluster.join", ChoiceForm<bool>{{"auto", true}, {"manual", false}},
           [](auto& s) -> auto& { return s.cluster.join_at_once; },
           "How a new node joins the cluster of its seeds. \"auto\": immediately. \"manual\": after `kvcli cluster "
           "join`."),
       while_running(key(
-          "cluster.seeds", ListForm{.word = "HOST:PORT,..."}, [](auto& s) -> auto& { return s.cluster.seeds; },
+          "cluster.seeds", AddressListForm(standard_peer_port), [](auto& s) -> auto& { return s.cluster.seeds; },
           "Peer addresses through which this node finds the cluster. Host names are resolved periodically.")),
       key(
           "cluster.replicas", NumberForm{1, 16}, [](auto& s) -> auto& { return s.cluster.replicas; },

@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <limits>
 #include <span>
+
+#include "base/duration_text.hpp"
 
 namespace starling::runtime {
 
@@ -29,11 +30,10 @@ struct Synonym {
 };
 
 constexpr auto duration_synonyms = std::to_array<Synonym>({
-    {"", 1, "s"},        {"s", 1, "s"},      {"sec", 1, "s"},     {"secs", 1, "s"}, {"second", 1, "s"},
-    {"seconds", 1, "s"}, {"ms", 1, "ms"},    {"msec", 1, "ms"},   {"m", 1, "m"},    {"min", 1, "m"},
-    {"mins", 1, "m"},    {"minute", 1, "m"}, {"minutes", 1, "m"}, {"h", 1, "h"},    {"hr", 1, "h"},
-    {"hour", 1, "h"},    {"hours", 1, "h"},  {"d", 24, "h"},      {"day", 24, "h"}, {"days", 24, "h"},
-    {"w", 168, "h"},     {"week", 168, "h"}, {"weeks", 168, "h"},
+    {"", 1, "s"},        {"s", 1, "s"},     {"sec", 1, "s"}, {"secs", 1, "s"}, {"second", 1, "s"}, {"seconds", 1, "s"},
+    {"ms", 1, "ms"},     {"msec", 1, "ms"}, {"m", 1, "m"},   {"min", 1, "m"},  {"mins", 1, "m"},   {"minute", 1, "m"},
+    {"minutes", 1, "m"}, {"h", 1, "h"},     {"hr", 1, "h"},  {"hour", 1, "h"}, {"hours", 1, "h"},  {"d", 1, "d"},
+    {"day", 1, "d"},     {"days", 1, "d"},  {"w", 7, "d"},   {"week", 7, "d"}, {"weeks", 7, "d"},
 });
 constexpr auto size_synonyms = std::to_array<Synonym>({
     {"b", 1, ""},
@@ -65,20 +65,22 @@ std::string as_meant(std::string_view text, std::span<const Synonym> synonyms) {
   return fmt::format("{}{}", number * found->times, found->unit);
 }
 
+std::unexpected<Error> not_of_form(std::string_view text, std::string_view form, std::span<const Synonym> synonyms) {
+  const std::string meant = as_meant(text, synonyms);
+  if (meant == text) return fail(ErrorCode::invalid, fmt::format("'{}' is too large", text));
+  return fail(ErrorCode::invalid, meant.empty() ? fmt::format("'{}' is not {}", text, form)
+                                                : fmt::format("'{}' is not {}: write \"{}\"", text, form, meant));
+}
+
 Result<std::uint64_t> parse_with(std::string_view text, std::span<const Unit> units, std::string_view examples,
-                                 std::uint64_t most, std::span<const Synonym> synonyms = {}) {
-  const auto wrong = [&] {
-    const std::string meant = as_meant(text, synonyms);
-    return fail(ErrorCode::invalid, meant.empty() ? fmt::format("'{}' is not {}", text, examples)
-                                                  : fmt::format("'{}' is not {}: write \"{}\"", text, examples, meant));
-  };
+                                 std::span<const Synonym> synonyms = {}) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{}) return wrong();
+  if (error != std::errc{}) return not_of_form(text, examples, synonyms);
   const std::string_view name = text.substr(static_cast<std::size_t>(end - text.data()));
   const auto unit = std::ranges::find(units, name, &Unit::name);
-  if (unit == units.end()) return wrong();
-  if (number > most / unit->factor) return fail(ErrorCode::invalid, fmt::format("'{}' is too large", text));
+  if (unit == units.end()) return not_of_form(text, examples, synonyms);
+  if (number > UINT64_MAX / unit->factor) return fail(ErrorCode::invalid, fmt::format("'{}' is too large", text));
   return number * unit->factor;
 }
 
@@ -98,19 +100,16 @@ std::string duration_text(Duration duration) {
 std::string size_text(std::uint64_t bytes) { return text_with(bytes, sizes); }
 
 Result<Duration> parse_duration(std::string_view text) {
-  const auto nanoseconds = parse_with(text, durations, "a duration like \"500ms\", \"2s\", \"1m\" or \"1h\"",
-                                      std::numeric_limits<std::int64_t>::max(), duration_synonyms);
-  if (!nanoseconds) return std::unexpected(nanoseconds.error());
-  return Duration(static_cast<std::int64_t>(*nanoseconds));
+  if (const auto duration = parse_duration_text(text)) return *duration;
+  return not_of_form(text, duration_examples, duration_synonyms);
 }
 
 Result<std::uint64_t> parse_size(std::string_view text) {
-  return parse_with(text, sizes, "a size like \"64KiB\", \"256MiB\" or \"2GiB\"",
-                    std::numeric_limits<std::uint64_t>::max(), size_synonyms);
+  return parse_with(text, sizes, "a size like \"64KiB\", \"256MiB\" or \"2GiB\"", size_synonyms);
 }
 
 Result<std::uint64_t> parse_number(std::string_view text) {
-  return parse_with(text, std::span(sizes).first(1), "a whole number", std::numeric_limits<std::uint64_t>::max());
+  return parse_with(text, std::span(sizes).first(1), "a whole number");
 }
 
 }  // namespace starling::runtime

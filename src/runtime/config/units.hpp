@@ -9,7 +9,7 @@
 
 namespace starling::runtime {
 
-/// "500ms", "2s", "1m", "1h": a whole number and its unit.
+/// Parses a duration (base/duration_text.hpp). An error suggests the right spelling.
 Result<Duration> parse_duration(std::string_view text);
 /// "4096", "64KiB", "256MiB", "2GiB".
 Result<std::uint64_t> parse_size(std::string_view text);

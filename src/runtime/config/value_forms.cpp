@@ -4,9 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 
+#include "base/crc32.hpp"
+#include "base/host_port.hpp"
 #include "ring/ring.hpp"
 #include "runtime/config/units.hpp"
+#include "security/secret.hpp"
 
 namespace starling::runtime {
 
@@ -23,6 +27,30 @@ Result<> TextForm::read(std::filesystem::path& into, const std::string& value) c
   auto parsed = read(path, value);
   if (parsed) into = std::move(path);
   return parsed;
+}
+
+Result<> SecretForm::read(std::filesystem::path& into, const std::string& value) const {
+  return TextForm{.word = word, .bytes_max = 1024 * 1024}.read(into, value);
+}
+
+std::string SecretForm::write(const std::filesystem::path& value) const {
+  const std::string name = security::source_name(value);
+  // A reload compares these texts, so two secrets must differ.
+  return name == value.native() ? name : fmt::format("{} with checksum {:08x}", name, crc32(value.native()));
+}
+
+Result<> AddressForm::read(std::string& into, const std::string& value) const {
+  constexpr std::array switches{"on", "off", "true", "false", "yes", "no", "none", "disabled"};
+  if (std::ranges::count(switches, value) > 0)
+    return fail(ErrorCode::invalid,
+                fmt::format("'{}' is not HOST:PORT, like 127.0.0.1:{}; \"\" means none", value, port));
+  into = with_port(value, port);
+  return {};
+}
+
+Result<> AddressListForm::read(std::vector<std::string>& into, const std::string& value) const {
+  into = split_addresses(value, port);
+  return {};
 }
 
 Result<> NumberForm::read(std::uint32_t& into, const std::string& value) const {

@@ -32,6 +32,16 @@ struct TextForm {
   std::string bounds() const { return {}; }
 };
 
+/// The path or the content of a key or certificate. Content is never formatted.
+struct SecretForm {
+  static constexpr KeyKind kind = KeyKind::text;
+  std::string word = "FILE";
+
+  Result<> read(std::filesystem::path& into, const std::string& value) const;
+  std::string write(const std::filesystem::path& value) const;
+  std::string bounds() const { return {}; }
+};
+
 struct NumberForm {
   static constexpr KeyKind kind = KeyKind::number;
   std::uint32_t min{};
@@ -95,6 +105,21 @@ struct ListForm {
   Result<> read(std::vector<std::string>& into, const std::string& value) const;
   std::string write(const std::vector<std::string>& value) const;
   std::string bounds() const { return {}; }
+};
+
+/// HOST:PORT, or a host with the standard port. check() validates it.
+struct AddressForm : TextForm {
+  explicit AddressForm(std::uint16_t standard_port) : TextForm{.word = "HOST:PORT"}, port(standard_port) {}
+  Result<> read(std::string& into, const std::string& value) const;
+
+  std::uint16_t port;
+};
+
+struct AddressListForm : ListForm {
+  explicit AddressListForm(std::uint16_t standard_port) : ListForm{"HOST:PORT,..."}, port(standard_port) {}
+  Result<> read(std::vector<std::string>& into, const std::string& value) const;
+
+  std::uint16_t port;
 };
 
 Error invalid_choice(std::string_view value, const std::vector<std::string_view>& names);

@@ -19,3 +19,10 @@ TEST_CASE("host names are told from addresses that are written wrong") {
     CHECK_MESSAGE(!is_host_name(none), none);
   CHECK_FALSE(is_host_name(std::string(64, 'a')));
 }
+
+TEST_CASE("a list of addresses may have blanks, and hosts without a port") {
+  using Addresses = std::vector<std::string>;
+  CHECK(starling::split_addresses("db-1, 10.0.0.2 ,[::1],db-4:7,\n", 4701) ==
+        Addresses{"db-1:4701", "10.0.0.2:4701", "[::1]:4701", "db-4:7"});
+  CHECK(starling::split_addresses("4701,http://db-1,::1", 4701) == Addresses{"4701", "http://db-1", "::1"});
+}

@@ -237,10 +237,11 @@ TEST_CASE("a synchronous call inside a callback is refused instead of waiting fo
   CHECK(inner == Code::invalid);
 }
 
-TEST_CASE("an address that is no host:port is refused when the client is opened") {
-  for (std::string text : {"", "localhost", "localhost:", ":4701", "localhost:70000", "localhost:x", "::1:4701"})
+TEST_CASE("an address that is no host with an optional port is refused when the client is opened") {
+  for (std::string text : {"", "localhost:", ":4701", "localhost:70000", "localhost:x", "::1:4701"})
     CHECK_FALSE(api::Client::open({.nodes = {text}}));
-  CHECK(api::Client::open({.nodes = {"[::1]:4701"}}));
+  for (std::string text : {"[::1]:4701", "localhost", "localhost:1,localhost:2"})
+    CHECK(api::Client::open({.nodes = {text}}));
   CHECK_FALSE(api::Client::open({}));
 }
 

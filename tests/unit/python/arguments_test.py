@@ -12,6 +12,8 @@ from typing import Any
 from fake_cluster import FakeCluster
 
 import starling
+from starling._arguments import to_seconds
+from starling._node import parse_addresses
 
 
 async def coroutine_function(*_: object) -> bytes:
@@ -30,7 +32,7 @@ WRONG = [
     lambda c: c.get(uuid.uuid4()),
     lambda c: c.get("k", r=True),
     lambda c: c.get("k", timeout="5"),
-    lambda c: c.get("k", timeout=datetime.timedelta(seconds=5)),
+    lambda c: c.get("k", timeout="5 minutes"),
     lambda c: c.put("k", {"a": 1}),
     lambda c: c.put("k", io.BytesIO()),
     lambda c: c.put("k", "v", seen="old value"),
@@ -103,6 +105,17 @@ class Arguments(unittest.TestCase):
         self.assertRaises(TypeError, self.plain.upload, "k", File())
         asyncio.run(self.asynchronous.upload("k", File(), seen=None, timeout=float("inf")))
         self.assertEqual(self.cluster.requests[0][2][1], b"ab")
+
+
+class Spellings(unittest.TestCase):
+    def test_durations_are_written_as_in_settings(self) -> None:
+        for text, seconds in ("500ms", 0.5), ("1h30m", 5400), ("7d", 604_800), (datetime.timedelta(minutes=1), 60):
+            self.assertEqual(to_seconds("ttl", text), seconds)
+        for text in "", "5", "30m1h", "1.5s", "-1s":
+            self.assertRaises(TypeError, to_seconds, "ttl", text)
+
+    def test_addresses_are_written_as_in_settings(self) -> None:
+        self.assertEqual(parse_addresses("db-1, db-2:5000,[::1]"), [("db-1", 4701), ("db-2", 5000), ("::1", 4701)])
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ class PlainKeys(unittest.TestCase):
         for ttl, sent in (1.5, 1500), (1e-9, 1), (datetime.timedelta(minutes=1), 60_000), (math.inf, 0):
             cluster.run(cluster.ops.with_options(ttl=ttl).put("k", "v", None))
             self.assertEqual(last_options(cluster)["ttl_ms"], sent)
-        for ttl, kind in (0, ValueError), (-1, ValueError), (1e30, ValueError), ("10m", TypeError), (True, TypeError):
+        for ttl, kind in (0, ValueError), (-1, ValueError), (1e30, ValueError), ("10", TypeError), (True, TypeError):
             self.assertRaises(kind, cluster.ops.with_options, ttl=ttl)
 
     def test_an_overwrite_is_one_request(self):

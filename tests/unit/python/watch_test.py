@@ -64,7 +64,7 @@ class Watches(unittest.TestCase):
         client = starling.Client("a:1")
         for kind, options in (TypeError, {"version": "7"}), (ValueError, {"version": -1}), (TypeError, {"wait": "1"}):
             self.assertRaises(kind, client.atomic_watch, "k", **options)
-        for kind, hold in (TypeError, "1m"), (ValueError, -1), (ValueError, math.inf), (ValueError, math.nan):
+        for kind, hold in (TypeError, "1"), (ValueError, -1), (ValueError, math.inf), (ValueError, math.nan):
             self.assertRaises(kind, client.lock, "k", min_hold=hold)
 
 

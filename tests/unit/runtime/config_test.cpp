@@ -180,7 +180,7 @@ TEST_CASE("durations and sizes need their units, and must fit") {
   CHECK(parse_duration("2h") == Duration(2h));
   CHECK_FALSE(parse_duration("2"));
   CHECK_FALSE(parse_duration("s"));
-  CHECK_FALSE(parse_duration("2 s"));
+  CHECK(parse_duration("2 s") == Duration(2s));  // as flags take it
   CHECK_FALSE(parse_duration("9999999999999h"));
   CHECK(parse_size("2GiB") == 2ULL << 30);
   CHECK(parse_size("17") == 17);

@@ -72,10 +72,10 @@ TEST_CASE("a directory is written out, as only a shell knows what ~ and $ stand 
   CHECK(error_of_file("node.data_dir = './~/kv'").empty());
 }
 
-TEST_CASE("a quantity with another unit, or a blank, is answered with the right one") {
-  const Cases cases{{"quorum.timeout = '2 s'", "write \"2s\""},     {"quorum.timeout = '2'", "write \"2s\""},
+TEST_CASE("a quantity with another unit is answered with the right one") {
+  const Cases cases{{"quorum.timeout = '2 secs'", "write \"2s\""},  {"quorum.timeout = '2'", "write \"2s\""},
                     {"quorum.timeout = '3 Sec'", "write \"3s\""},   {"quorum.timeout = 2", "write \"2s\""},
-                    {"scrub.period = '7d'", "write \"168h\""},      {"storage.cache = '1GB'", "write \"1GiB\""},
+                    {"scrub.period = '7 days'", "write \"7d\""},    {"storage.cache = '1GB'", "write \"1GiB\""},
                     {"storage.cache = '512m'", "write \"512MiB\""}, {"repair.rate = '2 MB/s'", "is not a size like"}};
   for (const auto& [toml, expected] : cases) {
     const std::string error = error_of_file(toml);

@@ -196,6 +196,11 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
     print_line(fmt::format("Cluster {}, ring {}, {}: {}.", status.cluster_id, status.epoch,
                            replicas_in_words(status, ring), service_in_words(status)));
   }
+  for (const api::Problem& problem : status.problems) {
+    print_line("");
+    print_line("! " + problem.what);
+    if (!problem.advice.empty()) print_line("  → " + problem.advice);
+  }
   print_line("");
   print_members(status.members, Places(ring));
   print_usage(status.members);
@@ -210,11 +215,6 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   for (const std::string& warning : status.warnings) {
     print_line("");
     print_line("Warning: " + warning);
-  }
-  for (const api::Problem& problem : status.problems) {
-    print_line("");
-    print_line("! " + problem.what);
-    if (!problem.advice.empty()) print_line("  → " + problem.advice);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "cli/completion/position.hpp"
 
 #include <algorithm>
+#include <limits>
 
 #include "plain_help.hpp"
 
@@ -9,10 +10,16 @@ namespace {
 
 class PlaceFinder {
  public:
-  explicit PlaceFinder(CLI::App& grammar) : grammar_(grammar), command_(&grammar) {}
+  PlaceFinder(CLI::App& grammar, bool applies_flags)
+      : grammar_(grammar), applies_flags_(applies_flags), command_(&grammar) {}
 
   void read(const std::string& word) {
-    if (lacking_ > 0 && (!may_end_ || !word.starts_with('-'))) return take_value(word);
+    const std::size_t index = words_++;
+    if (lacking_ > 0 && !may_end_) return take_value(word);
+    if (lacking_ > 0 && (word == "-" || !word.starts_with('-')) && find_command(word) == nullptr) {
+      further_values_.push_back({index, flag_, command_});
+      return take_value(word);
+    }
     lacking_ = 0;
     if (!only_arguments_ && word == "--") {
       only_arguments_ = true;
@@ -34,15 +41,20 @@ class PlaceFinder {
             .first_argument = first_argument_};
   }
 
+  LineParts parts() const { return {command_, arguments_, further_values_}; }
+
  private:
   void read_flag(const std::string& word) {
-    const std::size_t equals = std::min(word.find('='), word.size());
-    flag_ = find_flag(word.substr(0, equals));
+    const bool is_long = word.starts_with("--");
+    const std::size_t name_end = is_long ? std::min(word.find('='), word.size()) : 2;
+    flag_ = find_flag(word.substr(0, name_end));
     if (flag_ == nullptr) return;
     // A multi-value flag takes all words up to the next flag; one that only has a delimiter takes one word.
     lacking_ = flag_->get_allow_extra_args() ? flag_->get_items_expected_max() : flag_->get_items_expected_min();
+    if (flag_->get_allow_extra_args() && !applies_flags_)
+      lacking_ = std::numeric_limits<int>::max();  // as CLI11 reads it
     may_end_ = false;
-    if (equals < word.size()) take_value(word.substr(equals + 1));
+    if (name_end < word.size()) take_value(word.substr(name_end + (is_long ? 1 : 0)));
   }
 
   CLI::App* find_command(const std::string& name) const {
@@ -60,7 +72,7 @@ class PlaceFinder {
     --lacking_;
     may_end_ = flag_->get_items_expected_min() <= 1;
     const auto own = grammar_.get_options();
-    if (std::ranges::find(own, flag_) == own.end()) return;
+    if (!applies_flags_ || std::ranges::find(own, flag_) == own.end()) return;
     try {
       flag_->clear();
       flag_->add_result(value);
@@ -82,6 +94,7 @@ class PlaceFinder {
   }
 
   CLI::App& grammar_;
+  bool applies_flags_;
   CLI::App* command_;
   CLI::Option* flag_{};
   int lacking_{};          // values that flag_ still takes
@@ -89,14 +102,22 @@ class PlaceFinder {
   bool only_arguments_{};  // after "--"
   std::size_t arguments_{};
   std::string first_argument_;
+  std::size_t words_{};
+  std::vector<LineParts::Value> further_values_;
 };
 
 }  // namespace
 
 Place place_after(CLI::App& grammar, const std::vector<std::string>& words) {
-  PlaceFinder reader(grammar);
+  PlaceFinder reader(grammar, true);
   for (const std::string& word : words) reader.read(word);
   return reader.place();
+}
+
+LineParts parts_of(CLI::App& grammar, const std::vector<std::string>& words) {
+  PlaceFinder reader(grammar, false);
+  for (const std::string& word : words) reader.read(word);
+  return reader.parts();
 }
 
 std::string form_of(const CLI::Option& option) {

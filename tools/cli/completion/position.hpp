@@ -19,6 +19,20 @@ struct Place {
 /// Returns the position after `words`. Applies global flags such as --node on the way, ignoring invalid values.
 Place place_after(CLI::App& grammar, const std::vector<std::string>& words);
 
+/// The roles of a whole command line's words, as CLI11 would assign them.
+struct LineParts {
+  struct Value {
+    std::size_t index{};  ///< of the word
+    const CLI::Option* flag{};
+    const CLI::App* command{};  ///< the innermost one at that point
+  };
+  const CLI::App* command{};          ///< the innermost subcommand
+  std::size_t arguments{};            ///< the number of its arguments
+  std::vector<Value> further_values;  ///< the words that follow a flag's first value
+};
+
+LineParts parts_of(CLI::App& grammar, const std::vector<std::string>& words);
+
 /// Returns an option's placeholder in the help: "table|json|raw", "KEY", "HOST:PORT".
 std::string form_of(const CLI::Option& option);
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "cli/parsing/repeated_flags.hpp"
+
 namespace starling::cli {
 namespace {
 
@@ -22,6 +24,7 @@ void take_guards_off(CLI::App& grammar) {
 }  // namespace
 
 void parse_as_typed(CLI::App& grammar, std::vector<std::string> words) {
+  words = repeat_flags(grammar, words);
   take_guards_off(grammar);
   for (std::string& word : words)
     if (word.ends_with(']') || word == "++" || (word.starts_with("--") && word.ends_with('='))) word += guard;

@@ -28,10 +28,8 @@ void require_command(CLI::App& app) {
 const std::map<std::string, Format> formats{{"table", Format::table}, {"json", Format::json}, {"raw", Format::raw}};
 
 void add_settings(CLI::App& app, Settings& settings) {
-  app.add_option("-n,--node", settings.nodes, "Client address of one or more nodes to begin with")
+  tools::as_node_list(app.add_option("-n,--node", settings.nodes, "Client address of one or more nodes to begin with"))
       ->option_text("HOST:PORT[,...] [127.0.0.1:4701, or $STARLING_NODE]")
-      ->delimiter(',')
-      ->envname("STARLING_NODE")
       ->default_val(std::vector<std::string>{"127.0.0.1:4701"})
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);

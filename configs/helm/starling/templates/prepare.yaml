@@ -22,7 +22,7 @@ spec:
             - sh
             - -ec
             - |
-              kvnode --config /etc/starling/kvnode.toml --print-config >/dev/null
+              kvnode --config /etc/starling/kvnode.toml --print-config 2>&1 >/dev/null | { ! grep . >&2; }
               exec starling-shrink {{ .Release.Name }} {{ .Values.nodes }} {{ include "starling.domain" . }}
           env:
             {{- include "starling.login" . | nindent 12 }}

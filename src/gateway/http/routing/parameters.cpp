@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/duration_text.hpp"
 #include "base/request_name.hpp"
 #include "gateway/decode.hpp"
 #include "gateway/http/routing/handles.hpp"
@@ -28,13 +29,9 @@ std::optional<Integer> read_integer(std::string_view text, int base) {
 }
 
 std::optional<std::uint64_t> read_duration(std::string_view text, std::uint64_t ms_max) {
-  constexpr std::pair<std::string_view, std::uint64_t> units[]{
-      {"ms", 1}, {"s", 1s / 1ms}, {"m", 1min / 1ms}, {"h", 1h / 1ms}, {"d", 24h / 1ms}};
-  for (const auto& [unit, ms] : units) {
-    const auto number = text.ends_with(unit) ? read_natural(text.substr(0, text.size() - unit.size())) : std::nullopt;
-    if (number && *number <= ms_max / ms) return *number * ms;
-  }
-  return std::nullopt;
+  const auto duration = parse_duration_text(text);
+  if (!duration || std::cmp_greater(duration->count(), ms_max)) return std::nullopt;
+  return duration->count();
 }
 
 /// Decodes base64. A plus that was pasted into a query without encoding arrives as a space.
