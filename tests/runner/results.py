@@ -43,6 +43,9 @@ def judge(test: Test, code: int | None, output: str) -> tuple[str, list[str]]:
     if re.search(r"(?m)^(\[doctest\] test cases: +0 |Ran 0 tests)", output):
         return "ran no test case", []
     skips = re.findall(r"""(?m)(?:^|\.\.\. )skipped ['"](.*)['"]$""", output)  # by Python's unittest
+    if not skips and (quiet := re.search(r"Ran (\d+) tests? in .*\n\nOK \(skipped=(\d+)", output)):
+        reason = f"{quiet[2]} of {quiet[1]} cases; unittest.main(verbosity=2) would give the reasons"
+        return "skipped" if quiet[1] == quiet[2] else "ok", [reason]
     return "skipped" if skips and not re.search(r"(?m)(?:^|\.\.\. )ok$", output) else "ok", skips
 
 

@@ -7,6 +7,7 @@
 """
 
 import asyncio
+import fcntl
 import os
 import signal
 import subprocess
@@ -86,6 +87,11 @@ def main(build: Path, suites: list[str]) -> int:
     begun = time.monotonic()
     report = build / "test-logs" / f"{'-'.join(suites)}.json"
     report.parent.mkdir(exist_ok=True)
+    lock = os.open(build / "test-logs/lock", os.O_CREAT | os.O_RDWR)  # held until this process ends
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        sys.exit(f"test: another run is using {build}: wait for it, or set BUILD to another folder")
     report.unlink(missing_ok=True)
     # Meson lists the tests anew if a build file has changed.
     configured = subprocess.run(["ninja", "-C", build, "build.ninja"], capture_output=True, text=True, check=False)

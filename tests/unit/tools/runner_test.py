@@ -84,6 +84,14 @@ class Runner(unittest.TestCase):
             self.assertIn(line, output.splitlines())
         self.assertRegex(output, r"The slowest tests:\n +\d+\.\d s  hangs\n(.*\n){7}The build took")
 
+    def test_skips_count_without_their_reasons_too(self):
+        self.configure(test("passes", "true"), test("quiet", "echo Ran 1 test in 0.0s; echo; echo \"OK (skipped=1)\""))
+        self.assertIn("1 passed, 0 failed, 1 skipped", self.run_suites("quick"))
+
+    def test_a_second_run_in_the_same_folder_is_refused(self):
+        self.configure(test("nested", f"! {RUN} . quick 2>said && grep \"another run\" said"))
+        self.run_suites("quick")
+
     def test_a_build_error_is_shown_and_fails_the_run(self):
         self.configure(target("broken", "echo a syntax error; exit 1"), test("never", "touch ran", depends="broken"))
         output = self.run_suites("quick", code=1)
