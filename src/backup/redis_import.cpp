@@ -15,6 +15,7 @@
 #include "client/atomic_type.hpp"
 #include "gateway/redis_buckets.hpp"
 #include "redis/dump.hpp"
+#include "redis/words.hpp"
 #include "starling/buckets.hpp"
 #include "starling/bulk.hpp"
 
@@ -69,6 +70,7 @@ class RedisImport {
   static constexpr std::uint64_t deadline_tolerance_ms = 1000;
   static constexpr std::string_view page_keys = "200";
   static constexpr std::int64_t ttl_of_absent_key = -2;
+  static constexpr std::int64_t pipeline_bytes_min = 16 * 1024;
   static constexpr std::int64_t pipeline_bytes_max = 256 * 1024;
   static constexpr std::int64_t value_bytes_max = 1 << 20;  ///< of an atomic key
 
@@ -105,8 +107,12 @@ class RedisImport {
   }
 
   /// Fails if the source's INFO shows that keys are missing from it.
-  Outcome<> check_source(const RedisReply& info) const {
+  Outcome<> check_source(const RedisReply& info) {
     if (info.refused()) return source_.status();
+    const auto number = [&](std::string_view name) { return redis::to_integer(info_field(info, name)).value_or(0); };
+    const bool may_evict = number("maxmemory") > 0 && info_field(info, "maxmemory_policy") != "noeviction";
+    // A reply takes somewhat more memory than its value.
+    if (may_evict && !options_.allow_evictions) free_bytes_ = (number("maxmemory") - number("used_memory")) / 4 * 3;
     if (info_field(info, "master_link_status") == "down" && !options_.allow_stale)
       return local_error(
           "the source is a replica that has lost its primary, so it lacks the latest writes: repair its replication, "
@@ -161,7 +167,14 @@ class RedisImport {
         continue;
       }
       const std::int64_t bytes = sizes[i].bytes.value_or(pipeline_bytes_max);
-      if (batch_bytes + bytes > pipeline_bytes_max) {
+      if (sizes[i].bytes > std::max(free_bytes_, pipeline_bytes_min)) {
+        ++keys_;
+        reject(name_of(key),
+               local_error("fetching it would make the source evict keys: raise its maxmemory by 2 MiB, or "
+                           "pass --allow-evictions"));
+        continue;
+      }
+      if (batch_bytes + bytes > std::clamp(free_bytes_, pipeline_bytes_min, pipeline_bytes_max)) {
         if (auto copied = copy_keys(std::exchange(batch, {})); !copied) return copied;
         batch_bytes = 0;
       }
@@ -296,6 +309,7 @@ class RedisImport {
   std::set<std::int64_t> databases_;           ///< to copy
   double total_{};                             ///< their keys
   std::optional<std::string> evicted_before_;  ///< the source's count; unset if it refuses INFO
+  std::int64_t free_bytes_ = INT64_MAX;        ///< that replies may take before the source evicts keys
   bool tells_memory_ = true;
   std::int64_t database_{};
   std::string bucket_;

@@ -99,13 +99,13 @@ class Increments(secured.SecuredTest):
         environment = {"PATH": f"{pathlib.Path(secured.KVCLI).parent}:{os.environ['PATH']}",
                        "STARLING_NODE": node.address}
 
-        def night() -> tuple[pathlib.Path, str]:
+        def night(keep: str = "9") -> tuple[pathlib.Path, str]:
             self.write(node, "a b c d", os.urandom(2000).hex())
-            done = subprocess.run([SCRIPT, self.root, "9", "6"], env=environment, capture_output=True, text=True,
+            done = subprocess.run([SCRIPT, self.root, keep, "6"], env=environment, capture_output=True, text=True,
                                   check=True)
             return pathlib.Path(done.stdout.strip()), done.stderr
 
-        newest = night()[0]
+        newest = first = night()[0]
         for link, pattern in (0, "partition-*"), (0, "atomic-keys"), (1, "partition-*"):
             chain = [newest, night()[0], night()[0]]
             damaged = max(chain[link].glob(pattern), key=os.path.getsize)
@@ -116,6 +116,10 @@ class Increments(secured.SecuredTest):
             self.assertRegex(said, f"(?s){damaged.name}, which is missing or damaged.*taking a full one")
             self.assertNotIn("+", newest.name)
             self.run_kvcli("backup", "verify", newest)
+        night(keep="2")
+        self.assertTrue(first.exists(), "only one chain is sound, so nothing is deleted")
+        night(keep="1")
+        self.assertEqual({path.name.partition("+")[0] for path in self.root.glob("backup-*")}, {newest.name})
 
 
 if __name__ == "__main__":

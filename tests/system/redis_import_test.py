@@ -107,6 +107,14 @@ class Import(redis_harness.RedisTest):
         self.assertEqual(self.old.dbsize(), 81)
         self.assertEqual(self.old.info("commandstats")["cmdstat_dump"]["calls"], 80)
 
+    def test_a_value_beyond_the_free_memory_is_not_fetched(self) -> None:
+        self.start("--maxmemory-policy", "allkeys-lru")
+        self.old.mset({f"small{i}": os.urandom(1000) for i in range(500)} | {"large": os.urandom(900_000)})
+        self.old.connection_pool.disconnect()  # frees its query buffer
+        self.old.config_set("maxmemory", self.old.info("memory")["used_memory"] + 600_000)
+        self.assertIn("would make the source evict", self.copy(self.url, code=1).stderr)
+        self.assertEqual((self.old.dbsize(), self.new.dbsize()), (501, 500))
+
     def test_evictions_during_the_copy_fail_it(self) -> None:
         self.start("--maxmemory", "4mb", "--maxmemory-policy", "volatile-random")
         self.old.mset({f"kept{i}": i for i in range(3000)})

@@ -62,9 +62,9 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
                           "stay: it has only the deletes whose tombstones still existed.",
                           cluster));
     if (metadata.counts.atomic > 0 && arguments.options.collection.empty())
-      say(same
-              ? "Atomic keys keep their newer values, but deleted ones return."
-              : "Atomic keys that exist in this cluster keep their values, even older ones; absent ones are restored.");
+      say(same ? "Atomic keys keep their newer values, but deleted ones return."
+               : "Atomic keys that clients wrote in this cluster keep their values, even older ones; absent ones are "
+                 "restored.");
     return ExitCode::ok;
   }
   if (arguments.options.mode == RestoreMode::exact)
