@@ -161,7 +161,9 @@ bool mentions_secret(std::string_view text) {
   const auto in_base64 = [&](std::string_view start) {
     return text.contains(to_base64(start.substr(0, start.size() / 3 * 3)));
   };
-  return has_secret_form(text) || text.contains(token_start) || in_base64("-----BEGIN ") ||
+  // How PKCS #8 begins for Ed25519 and P-256, in a key that has lost its PEM lines.
+  const bool has_bare_key = text.contains("MC4CAQAwBQYDK2Vw") || text.contains("MIGHAgEAMBMGByqGSM49");
+  return has_bare_key || has_secret_form(text) || text.contains(token_start) || in_base64("-----BEGIN ") ||
          std::ranges::any_of(line_starts, in_base64);
 }
 

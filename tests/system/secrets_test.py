@@ -32,7 +32,7 @@ class Secrets(secured.SecuredTest):
         node.launch(KVNODE_SECURITY_CLUSTER_KEY=text)
         node.wait_for("ready:")
         self.run_kvcli("-n", node.address, "status", code=7)
-        login = self.add_user(node, "ann", "--admin").path.read_text()
+        login = self.add_user(node, "ann", "--role", "admin").path.read_text()
         for name, content in ("STARLING_CLUSTER_KEY", text), ("STARLING_LOGIN", login):
             for form in pasted_forms(content):
                 self.run_kvcli("-n", node.address, "put", "k", "v", "--replace", env={name: form})

@@ -28,7 +28,9 @@ int main(int argc, char** argv) {
 
   std::ifstream file(path);
   if (!file || (file.peek() == EOF && file.bad())) {
-    fmt::print(stderr, "kvcheck: cannot read {}: {}\n", path, std::strerror(errno));
+    constexpr std::size_t name_max = 40;  // a longer argument could be a secret in the wrong place
+    fmt::print(stderr, "kvcheck: cannot read {}: {}\n", path.size() <= name_max ? path : "the history",
+               std::strerror(errno));
     return 2;
   }
   const auto run = kvcheck::read_recording(file);
