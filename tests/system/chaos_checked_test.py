@@ -27,7 +27,7 @@ from chaos.workloads.session import Session  # noqa: E402
 
 KVCHAOS = [sys.executable, os.environ["KVCHAOS"]]
 # The share of its operations that each rule may excuse in the run with a partition and damage.
-EXCUSED_MAX = {"queries": 0.01, "watches": 0.01,
+EXCUSED_MAX = {"queries": 0.01, "watches": 0.05,
                "availability": 0.45, "linearizability": 0.05, "reads": 0.01, "no loss": 0.01, "expiry": 0.01,
                "overwrite": 0.01, "no resurrection": 0.01, "antichain": 0.01, "no phantom": 0, "convergence": 0,
                "status": 0}

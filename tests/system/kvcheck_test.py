@@ -154,6 +154,9 @@ class Kvcheck(unittest.TestCase):
         final = op("get", 20, key="c/y", values=["b"])
         self.expect("", *written, final, query("watch", {"items": [x]}, {"items": [y]}, caught_up=10))
         self.expect("watches", *written, final, query("watch", {"items": [x]}, caught_up=10))
+        slow = {"began": 0.5, "ended": 9, "items": [x, y]}
+        self.expect("", *written, query("watch", slow))
+        self.expect("watches", *written, query("watch", {**slow, "waits": True}))
 
     def test_linearizability(self) -> None:
         first, second = (op("atomic.add", at, addend=1, result={"value": 1}) for at in (1, 3))

@@ -9,6 +9,7 @@ constexpr const char* opaque = "-";
 
 sim::Query::Page page_of(const Record& record, sim::Op::Ranged kind) {
   sim::Query::Page page{.cursor = kind == sim::Op::Ranged::watch || !record.flag("last") ? opaque : ""};
+  if (!record.flag("waits")) page.disturbance = sim::Exemption::short_timeout;
   if (kind == sim::Op::Ranged::count) {
     page.count = record.get<std::uint64_t>("count");
     return page;
