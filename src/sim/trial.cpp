@@ -304,7 +304,7 @@ class Trial {
       result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
       all.clear();  // of the recovery
       std::erase_if(of_disks, [](const Violation& one) { return one.rule == "one ring"; });
-      if (admins_.first_miss() >= *split)  // users are part of the ring
+      if (admins_.first_miss().value_or(end_.at) >= *split)  // users are part of the ring
         std::erase_if(of_clients, [](const Violation& one) { return one.rule == "users kept"; });
       drop_since(*split, plain, [this](OpId id) { return history_.ops[id].ended; });
       drop_since(*split, of_clients, [this](OpId id) { return history_.ops[id].ended; });
