@@ -73,10 +73,10 @@ void EventDispatch::operator()(port::DatagramArrived&& event) {
   if (const auto call = wire::decode_boot_id_query(event.bytes)) return rooms.on_life_call(event.from, *call, now, out);
   rooms.membership.on_datagram(event.from, event.bytes, now, out);
   // A node without seeds learns where its cluster is when a member looks for it.
-  const bool is_lost = rooms.life == Rooms::Life::waiting && rooms.stored_ring() == nullptr &&
-                       rooms.config.seeds.empty() && rooms.config.init == InitMode::never &&
-                       !rooms.founding.expects_cluster();
-  if (is_lost && membership::probes_member(event.bytes)) rooms.founding.ask_to_join({event.from}, false, now, out);
+  const bool needs_seed = rooms.life == Rooms::Life::waiting && rooms.stored_ring() == nullptr &&
+                          rooms.config.seeds.empty() && rooms.config.init == InitMode::never &&
+                          !rooms.founding.expects_cluster();
+  if (needs_seed && membership::probes_member(event.bytes)) rooms.founding.ask_to_join({event.from}, false, now, out);
 }
 
 void EventDispatch::operator()(port::TimerElapsed&& event) {
