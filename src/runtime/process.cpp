@@ -101,6 +101,7 @@ StopSignals::StopSignals(Loop& loop, std::function<void()> asked)
   stop_waker = waker_.get();
   std::signal(SIGTERM, handle_stop_signal);
   std::signal(SIGINT, handle_stop_signal);
+  if (first_asked_ns != 0) uv_async_send(waker_.get());
 }
 
 StopSignals::~StopSignals() { stop_waker = nullptr; }

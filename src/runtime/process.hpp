@@ -33,6 +33,7 @@ void notify_service_manager(std::string_view state);
 /// SIGTERM and SIGINT: the first asks to stop, one that comes a second later or more ends the process on the spot.
 /// Those in between are the same wish: who signals a group of processes often reaches each twice.
 /// The handlers stay installed after the destructor, so that no signal interrupts the rest of the shutdown.
+/// A signal that arrives while no instance exists is delivered to the next one.
 class StopSignals {
  public:
   StopSignals(Loop& loop, std::function<void()> asked);

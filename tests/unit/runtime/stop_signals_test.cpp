@@ -48,6 +48,22 @@ TEST_CASE("signals that arrive together ask for one stop") {
   CHECK(WEXITSTATUS(status) == 1);
 }
 
+TEST_CASE("a signal that arrives between two loops stops the second") {
+  const int status = status_of([] {
+    {
+      Loop first;
+      StopSignals signals(first, [] {});
+    }
+    std::raise(SIGTERM);  // as while a node opens its storage, after it has resolved its host name
+    alarm(10);
+    Loop second;
+    StopSignals signals(second, [&] { second.stop(); });
+    second.run();
+    return 0;
+  });
+  CHECK(status == 0);
+}
+
 TEST_CASE("SIGTERM never gets its default action back while the process stops") {
   const auto saw_default_action = [] {
     static std::atomic<bool> watching{false};
