@@ -57,6 +57,8 @@ void BootIdCheck::start(const ring::Ring& ring, const std::vector<wire::MemberUp
   cluster_ = ring.cluster();
   for (const ring::Member& member : ring.members())
     if (member.id != self_) others_.insert(member.id);
+  voters_ = ring.voters();
+  std::erase(voters_, self_);
   for (const auto& member : members)
     if (others_.contains(member.node)) addresses_.insert(member.peer);
   begun_ = now;
@@ -135,9 +137,9 @@ bool BootIdCheck::is_ours(const wire::BootId& life) const {
 
 void BootIdCheck::conclude(Instant now) {
   if (duplicate_since_ && now < *duplicate_since_ + duplicate_timeout) return;
-  const std::size_t majority_of_others = (others_.size() + 1) / 2;
-  const bool enough =
-      answers_.size() == others_.size() || (answers_.size() >= majority_of_others && now >= begun_ + settling);
+  const auto confirmations = std::ranges::count_if(voters_, [this](NodeId voter) { return answers_.contains(voter); });
+  const bool enough = answers_.size() == others_.size() ||
+                      (2 * static_cast<std::size_t>(confirmations) >= voters_.size() && now >= begun_ + settling);
   const bool may_come = answers_.size() + successors_.size() < others_.size();
   const bool given_up = now >= begun_ + (elsewhere_ && may_come ? moved_timeout : answer_timeout);
   if (!enough && !given_up) return;

@@ -72,6 +72,7 @@ class BootIdCheck {
 
   ClusterId cluster_;
   std::set<NodeId> others_;
+  std::vector<NodeId> voters_;   ///< half of them suffice; a joiner may have been lost before it ever served
   std::set<NodeId> successors_;  ///< unknown members: waiting is useless once they may have replaced all silent ones
   std::set<Address> addresses_;
   std::map<NodeId, wire::BootIdQuery> answers_;

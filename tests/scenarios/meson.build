@@ -36,8 +36,7 @@ test('scale', kvsim, args: ['--scale', '40'], suite: ['scenarios', 'deep'], time
 # The saved index points into a missing segment for the number of the oldest one.
 test('a missing segment is no crash', kvsim, args: ['--seed', '41268', '--no-collections'], suite: 'scenarios', timeout: 300)
 
-# A moved node that no majority of the others confirms must recover from all replicas. It never does if an emptied node
-# has lost its disk again during its takeover, until an operator removes that member by force.
+# An emptied node loses its disk again during its takeover. A third node then moves, and only one member can confirm it.
 test('a moved node serves beside a takeover that was lost', kvsim,
   args: ['--seed', '1798710000285', '--nodes', '3', '--data-model', '--lost-state', '--only', '0,1,5,13', '--stop-after', '11630ms'],
-  suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+  suite: ['scenarios', 'deep'], timeout: 300)

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "ring/change.hpp"
 #include "three_nodes.hpp"
 
 namespace starling::recovery_tests {
@@ -18,7 +19,7 @@ Address at(std::uint16_t port) { return *parse_address("10.0.0.1:" + std::to_str
 /// Starts node 1, with or without a previously announced boot id.
 struct BootingNode {
   explicit BootingNode(std::optional<BootId> told, std::uint64_t generation, std::size_t nodes = 3,
-                       bool elsewhere = false)
+                       bool elsewhere = false, bool last_joins = false)
       : boot{.node = self, .generation = {generation}, .nonce = 77, .elsewhere = elsewhere} {
     if (told) {
       const storage::BootRecord before{.node = self, .generation = {generation - 1}, .nonce = told->nonce};
@@ -32,7 +33,15 @@ struct BootingNode {
       members.push_back({NodeId{id}, "", 1});
       known.push_back({.node = NodeId{id}, .peer = at(static_cast<std::uint16_t>(id))});
     }
-    check->start(*ring::Ring::make({9}, {1}, 3, members, *ring::plan(members, 4, 3)), known, {}, now, out);
+    const std::vector<ring::Member> founders(members.begin(), members.end() - (last_joins ? 1 : 0));
+    ring::Ring ring = *ring::Ring::make({9}, {1}, 3, founders, *ring::plan(founders, 4, 3));
+    if (last_joins) {
+      ring::Assignment next = ring.parts().present;
+      next[0][2] = members.back().id;
+      members.back().standing = ring::Standing::joining;
+      ring = *ring::begin_change(ring, members, next);
+    }
+    check->start(ring, known, {}, now, out);
   }
 
   void pass(Duration time) {
@@ -88,6 +97,26 @@ TEST_CASE("with one of three dead the other one's word is enough") {
   node.hear(2, last);
   node.pass(200ms);
   CHECK(node.check->verdict() == Verdict::original);
+}
+
+TEST_CASE("a member that is still joining neither raises the confirmations that are needed nor gives one") {
+  BootingNode node(last, 5, 4, true, true);
+  SUBCASE("it is silent") {
+    node.hear(2, last);
+    node.pass(200ms);
+    CHECK(node.check->verdict() == Verdict::original);
+  }
+  SUBCASE("it alone answers") {
+    node.hear(4, last);
+    node.pass(200ms);
+    CHECK(node.check->verdict() == Verdict::none);
+  }
+  SUBCASE("it knows a later boot") {
+    node.hear(4, {{5}, 50}, MemberState::dead);
+    node.hear(2, last);
+    node.pass(200ms);
+    CHECK(node.check->verdict() == Verdict::behind);
+  }
 }
 
 TEST_CASE("a node that has no others has nobody to ask") {
