@@ -116,6 +116,7 @@ void Archivist::restore(const Saved& saved, const backup::SavedKey& key) {
                   [this](const auto& joined) { restored_ += joined.has_value(); });
     return;
   }
+  if (random_.chance(1, 3) && (file || is_deleted_in_newer_backup(key))) return restore_deletion(key);
   using enum backup::RestoreMode;
   constexpr backup::RestoreMode modes[]{join, join, missing, replace, exact};
   const backup::RestoreRule rule{file ? modes[random_.below(std::size(modes))] : join};
@@ -125,6 +126,25 @@ void Archivist::restore(const Saved& saved, const backup::SavedKey& key) {
     if (file) files_.release_clock();
     restored_ += result ? 1 : 0;
     restored_large_ += result ? large_values : 0;
+  });
+}
+
+/// Returns whether the newest backup shows that all of the key's saved values were deleted or replaced.
+bool Archivist::is_deleted_in_newer_backup(const backup::SavedKey& older) const {
+  return std::ranges::any_of(newest_, [&](const auto& entry) {
+    if (!entry.second) return false;
+    const auto newer = std::ranges::find(entry.second->keys, older.key, &backup::SavedKey::key);
+    return newer != entry.second->keys.end() && std::ranges::all_of(older.state.siblings, [&](const auto& value) {
+             return newer->state.context.covers(value.dot) && newer->state.find(value.dot) == nullptr;
+           });
+  });
+}
+
+void Archivist::restore_deletion(const backup::SavedKey& older) {
+  const bool file = older.key.starts_with(FileClients::bucket);
+  if (file) files_.hold_clock();
+  backup::restore_deletion(cluster_, older, {}, [this, file](const auto&) {
+    if (file) files_.release_clock();
   });
 }
 

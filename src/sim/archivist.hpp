@@ -12,9 +12,9 @@
 namespace starling::sim {
 
 /// Runs the backup and restore logic of `kvcli` beside the clients. It saves partitions, mostly incrementally, and
-/// restores backups of any age, concurrently and with interruptions. Joins must be invisible to clients. The keys of
-/// FileClients are also replaced, and must stay readable. Each finished backup is recorded as a read of its partition's
-/// keys.
+/// restores backups of any age, concurrently and with interruptions. Joins, and the deletes that a newer backup has
+/// found, must be invisible to clients. The keys of FileClients are also replaced and deleted, and must stay readable.
+/// Each finished backup is recorded as a read of its partition's keys.
 class Archivist {
  public:
   Archivist(World& world, FileClients& files, History& history, std::uint64_t seed);
@@ -33,6 +33,8 @@ class Archivist {
                        const Saved& saved, const std::vector<Op>& reads);
   void record(const MemoryBackup& saved, std::vector<Op> reads);
   void restore(const Saved& saved, const backup::SavedKey& key);
+  bool is_deleted_in_newer_backup(const backup::SavedKey& older) const;
+  void restore_deletion(const backup::SavedKey& older);
   void submit(const gateway::Operation& operation, const std::function<void(gateway::Outcome)>& then, int attempts);
 
   World& world_;
