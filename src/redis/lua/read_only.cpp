@@ -1,5 +1,9 @@
 #include "redis/lua/read_only.hpp"
 
+#include <fmt/format.h>
+
+#include "redis/lua/run.hpp"
+
 namespace starling::redis::lua {
 
 namespace {
@@ -9,7 +13,14 @@ constexpr const char* read_only_message = "Attempt to modify a readonly table";
 int refuse_assignment(lua_State* state) { raise_error(state, read_only_message); }
 
 int refuse_unknown_global(lua_State* state) {
-  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'", luaL_checkstring(state, 2));
+  const std::string_view name = luaL_checkstring(state, 2);
+  // Redis has these, so a script that it would have finished must not be left half done.
+  if (name == "load" || name == "loadstring")
+    Run::of(state).abort(
+        {ErrorCode::unsupported, fmt::format("Script attempted to access nonexistent global variable '{}', and changed "
+                                             "nothing: Starling's scripts cannot load code",
+                                             name)});
+  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'", name.data());
 }
 
 /// Pushes the table behind a proxy, or nil. The registry maps one to the other.

@@ -15,6 +15,12 @@ TEST_CASE("scripts have no loaders and no access to the system") {
   CHECK(Scripting()("return string.dump == nil") == ":1\r\n");
 }
 
+TEST_CASE("a loader that Redis has is refused as unsupported, which pcall does not hide") {
+  for (const Bytes name : {"load", "loadstring"})
+    CHECK(Scripting()("pcall(function() return " + name + " end) return 1").contains("changed nothing"));
+  CHECK(Scripting()("pcall(function() return os end) return 1") == ":1\r\n");
+}
+
 TEST_CASE("globals and libraries are read-only") {
   for (const Bytes source : {"x = 1", "redis = 1", "redis.call = 1", "rawset(_G, 'x', 1)", "setmetatable(_G, {})",
                              "getmetatable(_G).__index = {}", "getmetatable('').__index.rep = 1", "getfenv(type).x = 1",
