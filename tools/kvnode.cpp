@@ -13,6 +13,7 @@
 #include "runtime/disk/convert_storage.hpp"
 #include "runtime/process.hpp"
 #include "runtime/serve.hpp"
+#include "security/cluster_key.hpp"
 #include "security/secret.hpp"
 
 /// kvnode: one node of a Starling cluster.
@@ -70,6 +71,12 @@ int main(int argc, char** argv) {
     return 2;
   }
   if (print_config) {
+    // A key file is not opened, because the configuration may be meant for another machine.
+    if (const std::string& key = settings->security.cluster_key; starling::security::is_content(key))
+      if (const auto keys = starling::security::read_cluster_keys(key); !keys) {
+        fmt::print(stderr, "kvnode: security.cluster_key: {}\n", keys.error().message);
+        return 2;
+      }
     fmt::print("{}", starling::runtime::commented_configuration(*settings));
     return 0;
   }

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "backup/collections.hpp"
@@ -342,6 +343,9 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
   if (!outcome && options.file != "-")
     summary += fmt::format(": 'kvcli export --resume {}{}' continues", options.file,
                            options.keys.encrypts() ? " --encrypt-to FILE" : "");
+  if (outcome && job.keys() == 0 && options.buckets &&
+      std::ranges::any_of(*options.buckets, [](const std::string& name) { return name.contains(','); }))
+    summary += ". A comma is part of a bucket's name: to export several buckets, repeat -b";
   environment.observer.note(summary);
   return outcome;
 }

@@ -85,7 +85,7 @@ Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const 
 Result<> check_presence(const Cluster& cluster, const port::ChangeRequest& request, const topology::Intent& intent) {
   for (const NodeId node : intent.go) {
     const bool there = cluster.membership.reachable(node);
-    if (request.kind == Kind::leave && !there)
+    if (request.kind == Kind::leave && !there && cluster.ring().find(node))
       return fail(ErrorCode::unavailable,
                   "that node cannot be reached, so it cannot hand over its data: start it again, or if it is lost for "
                   "good, 'kvcli cluster remove' it");
@@ -201,7 +201,8 @@ void ChangeRequests::force(Cluster& cluster, const Asked& asked, Instant now, po
     reply.may_be_lost += (reply.may_be_lost.empty() ? "" : " ") + price_of(cluster, *gone, partition_bytes_, now);
   for (const ring::Member& member : view.ring.members())
     if (member.standing == ring::Standing::leaving && ring->find(member.id) != nullptr)
-      reply.may_be_lost += " The leave of " + short_name_of(cluster.membership, member.id) + " is cancelled: repeat it.";
+      reply.may_be_lost +=
+          " The leave of " + short_name_of(cluster.membership, member.id) + " is cancelled: repeat it.";
   for (const NodeId node : alive) reply.alive_lately.push_back(short_name_of(cluster.membership, node));
   out.answer(asked.client, std::move(reply));
 }
@@ -227,7 +228,8 @@ bool ChangeRequests::attend(Cluster& cluster, const Asked& asked, Instant now, p
       warnings_[asked.client] = std::move(warnings);
     const port::View view = cluster.view(now);
     cluster.conductor.change(asked.client, **intent, asked.deadline, situation_of(cluster, view), out,
-                             is_checked ? check_of(cluster, **intent) : topology::OrderCheck(), asked.request.requester);
+                             is_checked ? check_of(cluster, **intent) : topology::OrderCheck(),
+                             asked.request.requester);
   }
   return true;
 }

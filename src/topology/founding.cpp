@@ -75,7 +75,8 @@ std::string Founding::waiting_for() const {
   if (joiner_.welcomed()) return "this node is about to join cluster " + to_string(joiner_.welcomed()->cluster());
   if (seed_poll_ && !joiner_.knows_cluster()) return seed_poll_->waiting_for();
   if (joiner_.asking()) return joiner_.waiting_for();
-  return "this node is in no cluster yet: create one with 'kvcli cluster init NODE...'";
+  return "this node is in no cluster yet. If it is a member that has lost its disk, it takes over its place once the "
+         "others reach it. Only if there is no cluster, create one with 'kvcli cluster init NODE...'";
 }
 
 wire::FoundingProbeReply Founding::introduction(wire::RequestId request) const {

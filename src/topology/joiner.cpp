@@ -183,7 +183,9 @@ std::string Joiner::waiting_for() const {
   const std::string command = fmt::format("'kvcli cluster join {}'", config_.name.empty() ? "NODE" : config_.name);
   if (seeds_.empty() && inviters_.empty() && members_.empty())
     return "this node is in no cluster and has no seeds to ask: run " + command;
-  if (!at_once_) return "this node waits for an operator to let it join: run " + command + " to a member";
+  if (!at_once_)
+    return "this node waits for an operator to let it join: run " + command + " to a member" +
+           (config_.takes_over ? ". If it is a member that has lost its disk, it takes over its place by itself" : "");
   std::string asked;
   for (const Address& seed : seeds_) asked += (asked.empty() ? "" : ", ") + to_string(seed);
   return fmt::format("this node asks to join the cluster{}; see 'kvcli cluster status' there",

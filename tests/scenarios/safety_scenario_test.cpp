@@ -480,6 +480,15 @@ TEST_CASE("a node that has left runs until a majority of the members knows that"
   CHECK(have_learnt() >= 2);
 }
 
+TEST_CASE("a repeated leave says that the node is no member, and does not advise removing it") {
+  Site site(4);
+  const port::ChangeRequest leave{.kind = Kind::leave, .nodes = {{to_string(site.world.host(3).id()), {}}}};
+  site.order(0, Kind::leave, {3});
+  REQUIRE(site.world.run_until([&] { return !site.world.host(3).up(); }, 10min));
+  site.world.run_for(10s);
+  CHECK(site.refusal_of(leave).contains("not a member"));
+}
+
 TEST_CASE("replicas: members, levels, health and the upgrade must allow the count") {
   node::Config node = Scene::small_node();
   node.read = node.write = {QuorumLevel::Kind::number, 2};

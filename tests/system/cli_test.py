@@ -373,7 +373,7 @@ class ThreeNodes(harness.SystemTest):
         nodes = [self.node(f"node{i}", cluster__init="false").start() for i in range(2)]
         names = [node.peer.replace("127.0.0.1", "localhost") for node in nodes]
         cli = Cli(nodes[0])
-        cli.text("--node", f"localhost:{nodes[0].client[1]}", "cluster", "init", *names)
+        cli.text("--node", f"localhost:{nodes[0].client[1]}", "cluster", "init", ",".join(names))
         cli.text("cluster", "leave", names[1], "--dry-run")
         self.assertIn("cannot be looked up", cli.run("cluster", "leave", "db-9.invalid:4702").stderr.decode())
 

@@ -73,6 +73,7 @@ class ImportFiles(harness.SharedCluster):
         self.assertIn("milk", (self.root / "users.jsonl").read_text())
         self.assertIn("there already", self.kvcli("import", "-b", self.bucket, "users.jsonl").stderr)
         self.assertIn("could be another value", self.kvcli("export", "-b", self.bucket, "users", code=2).stderr)
+        self.assertIn("repeat -b", self.kvcli("export", "-b", f"{self.bucket},other").stderr)
 
 
 if __name__ == "__main__":

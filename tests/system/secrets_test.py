@@ -61,10 +61,13 @@ class Secrets(secured.SecuredTest):
                     self.assertNotEqual(done.returncode, 0)
                     self.assert_hidden(done.stdout + done.stderr, text)
                 for words in (["--security.cluster_key", form, "--print-config"], ["--cluster-key", form], [form],
-                              ["--security.cluster_key", form[:-40], "--node.data_dir", "data"]):
+                              ["--security.cluster_key", form[:-40], "--node.data_dir", "data"],
+                              ["--security.cluster_key", form[:-40], "--print-config"]):
                     done = subprocess.run([os.path.abspath(harness.KVNODE), *words], cwd=self.root, text=True,
                                           capture_output=True, timeout=harness.PATIENCE)
                     self.assert_hidden(done.stdout + done.stderr, text)
+                if text == self.key.read_text():
+                    self.assertEqual(done.returncode, 2, "a truncated key passes for a valid configuration")
 
 
 if __name__ == "__main__":

@@ -125,7 +125,7 @@ void add_init(const Builder& build, CLI::App& cluster) {
     return cluster_init(session, client, *peers, *expected);
   };
   CLI::App* init = build.command(cluster, "init", "Create a cluster of these nodes, atomically", run);
-  init->add_option("node", *peers, "Peer addresses, HOST:PORT, of all first members")->required();
+  init->add_option("node", *peers, "Peer addresses, HOST:PORT, of all first members")->required()->delimiter(',');
   tools::add_flag(*init, protocol::expected_nodes, *expected);
 }
 
