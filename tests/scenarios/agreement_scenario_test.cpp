@@ -189,6 +189,22 @@ TEST_CASE("agreement: two rings stop all changes until the operator has chosen o
   }
 }
 
+TEST_CASE("agreement: values that were written under two rings reach every replica once the operator has chosen") {
+  for (const HostIndex kept : {0, 2}) {
+    CAPTURE(kept);
+    AgreementScene scene;
+    scene.forget_a_change(false);
+    REQUIRE(scene.change(2, "second"));
+    scene.write(2, {.value = "under the second ring"});
+    scene.heal();
+    scene.world.run_for(5s);
+    scene.write(0, {.value = "under the first ring", .w = one_replica});
+    REQUIRE(scene.force(kept));
+    scene.world.run_for(2min);
+    for (HostIndex host = 0; host < 3; ++host) CHECK(scene.row(host).siblings.size() == 2);
+  }
+}
+
 TEST_CASE("agreement: an upgrade finishes after restores, and a snapshot from before it is a new incarnation") {
   AgreementScene scene(3, wire::policy_version);
   const port::PolicyRequest finish{{.kind = ring::PolicyChange::Kind::finish_upgrade}};

@@ -1,5 +1,6 @@
 #include "starling/atomic.hpp"
 
+#include <cstdio>
 #include <latch>
 
 #include "client/cluster_view.hpp"
@@ -167,6 +168,23 @@ TEST_CASE("a waiter renews its place, and queues again if it has missed its turn
   REQUIRE(api::Lock::acquire(client, "job", {.ttl = 1s}));
   for (const std::size_t request : {1U, 3U})
     CHECK(script.options(request) == R"({"if_version":0,"queue_ms":1000,"ttl_ms":1000})");
+}
+
+TEST_CASE("a lock that waits through an outage says so once on standard error, when the client's timeout has passed") {
+  const auto warnings_within = [](std::chrono::milliseconds timeout) {
+    ScriptedNode script({"UNAVAILABLE"});
+    api::Client client = api::Client::open({.nodes = {script.node.address()}, .timeout = timeout}).value();
+    char* text = nullptr;
+    std::size_t size = 0;
+    std::FILE* const original = std::exchange(stderr, open_memstream(&text, &size));
+    CHECK_FALSE(api::Lock::acquire(client, "job", {.wait = 1s}));
+    std::fclose(std::exchange(stderr, original));
+    const std::string written(std::unique_ptr<char, decltype(&std::free)>(text, &std::free).get(), size);
+    CHECK((written.empty() || written.contains("still waiting for the lock 'job' through an outage")));
+    return std::ranges::count(written, '\n');
+  };
+  CHECK(warnings_within(50ms) == 1);
+  CHECK(warnings_within(1min) == 0);
 }
 
 TEST_CASE("a waiter polls a cluster without queues") {

@@ -141,6 +141,26 @@ TEST_CASE("the replicas of a new cluster may wait for a silent member before the
   CHECK(young.accuses_of_atomic(asked));
 }
 
+TEST_CASE_FIXTURE(Watched, "a replica that has lost its votes counts once a majority of the others could admit it") {
+  for (const HostIndex host : {replicas[1], others[0]}) world.host(host).kill();
+  Host& restored = world.host(replicas[0]);
+  restored.kill();
+  restored.disk().announce_restores();
+  restored.disk().restore(restored.disk().copy());
+  restored.start();
+  pass(30s);
+  REQUIRE_FALSE(restored.is_admitted());
+  CHECK(conditions.awaits_admission(replicas[0], world.now() - 1s));
+  CHECK_FALSE(conditions.awaits_admission(replicas[2], world.now() - 20s));
+  CHECK_FALSE(accuses_of_atomic(replicas[2]));
+  for (const HostIndex host : {replicas[1], others[0]}) world.host(host).start();
+  pass(30s);
+  CHECK(restored.is_admitted());
+  world.host(replicas[1]).kill();
+  pass(grace.noticed + grace.mended);
+  CHECK(accuses_of_atomic(replicas[2]));
+}
+
 TEST_CASE_FIXTURE(Watched, "behind a cut those can be served who are with a majority") {
   for (HostIndex host = 0; host < world.hosts(); ++host)
     if (host != replicas[0] && host != others[0])
