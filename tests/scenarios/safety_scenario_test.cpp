@@ -458,21 +458,26 @@ TEST_CASE("an emptied node with cluster.init = false takes over its place, with 
 }
 
 TEST_CASE("a node that has left runs until a majority of the members knows that") {
-  Site site(4);
-  Host& leaver = site.world.host(3);
+  node::Config node;
+  node.partitions = 1;  // the leaver has no data, whose handover would wait for the others too
+  Site site(4, node);
+  std::vector<HostIndex> members{0, 1, 2, 3};
+  const auto has_no_data = [&](HostIndex host) {
+    return !ring_at(site.world, 0)->owns(site.world.host(host).id(), {0});
+  };
+  Host& leaver = site.world.host(*std::ranges::find_if(members, has_no_data));
+  std::erase(members, leaver.index());
   bool is_news_lost = true;
-  for (const HostIndex host : {0, 1, 2})  // the one that decides the ring knows it anyway
+  for (const HostIndex host : members)  // the one that decides the ring knows it anyway
     site.world.host(host).misses = [&](const wire::Message& message) {
       const auto* told = std::get_if<wire::RingIs>(&message);
       return is_news_lost && told != nullptr && ring::decode_ring(told->ring)->members().size() == 3;
     };
-  site.order(0, Kind::leave, {3});
-  const auto have_learnt = [&] {
-    return std::ranges::count_if(std::array{0, 1, 2},
-                                 [&](HostIndex host) { return !ring_at(site.world, host)->find(leaver.id()); });
-  };
-  REQUIRE(site.world.run_until([&] { return !ring_at(site.world, 3)->find(leaver.id()); }, 60s));
-  site.world.run_until([&] { return !leaver.up(); }, 500ms);
+  site.order(members[0], Kind::leave, {leaver.index()});
+  const auto has_learnt = [&](HostIndex host) { return !ring_at(site.world, host)->find(leaver.id()); };
+  const auto have_learnt = [&] { return std::ranges::count_if(members, has_learnt); };
+  REQUIRE(site.world.run_until([&] { return has_learnt(leaver.index()); }, 60s));
+  site.world.run_until([&] { return !leaver.up(); }, 1min);
   REQUIRE(have_learnt() < 2);
   CHECK(leaver.up());
   is_news_lost = false;

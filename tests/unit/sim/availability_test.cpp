@@ -142,7 +142,7 @@ TEST_CASE("the replicas of a new cluster may wait for a silent member before the
 }
 
 TEST_CASE_FIXTURE(Watched, "a replica that has lost its votes counts once a majority of the others could admit it") {
-  for (const HostIndex host : {replicas[1], others[0]}) world.host(host).kill();
+  for (const HostIndex host : others) world.host(host).kill();
   Host& restored = world.host(replicas[0]);
   restored.kill();
   restored.disk().announce_restores();
@@ -150,8 +150,10 @@ TEST_CASE_FIXTURE(Watched, "a replica that has lost its votes counts once a majo
   restored.start();
   pass(30s);
   REQUIRE_FALSE(restored.is_admitted());
-  CHECK(conditions.awaits_admission(replicas[0], world.now() - 1s));
-  CHECK_FALSE(conditions.awaits_admission(replicas[2], world.now() - 20s));
+  CHECK(accuses_of_atomic(replicas[2]));  // the other two replicas are a majority
+  world.host(replicas[1]).kill();
+  pass(grace.noticed + grace.mended);
+  CHECK(accuses(get, replicas[2]));
   CHECK_FALSE(accuses_of_atomic(replicas[2]));
   for (const HostIndex host : {replicas[1], others[0]}) world.host(host).start();
   pass(30s);
