@@ -13,14 +13,15 @@ constexpr const char* read_only_message = "Attempt to modify a readonly table";
 int refuse_assignment(lua_State* state) { raise_error(state, read_only_message); }
 
 int refuse_unknown_global(lua_State* state) {
-  const std::string_view name = luaL_checkstring(state, 2);
+  const char* const terminated = luaL_checkstring(state, 2);
+  const std::string_view name = terminated;
   // Redis has these, so a script that it would have finished must not be left half done.
   if (name == "load" || name == "loadstring")
     Run::of(state).abort(
         {ErrorCode::unsupported, fmt::format("Script attempted to access nonexistent global variable '{}', and changed "
                                              "nothing: Starling's scripts cannot load code",
                                              name)});
-  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'", name.data());
+  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'", terminated);
 }
 
 /// Pushes the table behind a proxy, or nil. The registry maps one to the other.
