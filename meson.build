@@ -44,6 +44,11 @@ if get_option('fuzzers')
   sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=undefined']
   add_project_arguments('-fsanitize=fuzzer-no-link', sanitizers, language: 'cpp')
   add_project_link_arguments(sanitizers, language: 'cpp')
+  # The unoptimised build is for tests and short runs. Its fuzzers follow edge counters only: the other kinds of coverage
+  # take a quarter of the compiler's time, and slow down every test.
+  if get_option('optimization') == '0'
+    add_project_arguments('-fno-sanitize-coverage=trace-cmp,pc-table,stack-depth,indirect-calls', language: 'cpp')
+  endif
 endif
 
 # Every library comes from the system where it has one, else from a wrap in subprojects/.

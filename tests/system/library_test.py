@@ -17,6 +17,7 @@ import harness
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 PAGE = (SOURCE / "docs/library.md").read_text()
 STRICT = "-Wall -Wextra -Wshadow -Wconversion -Wpedantic -Werror"
+QUICKLY = "-g0 -O0"  # other tests use the optimised library
 
 
 def shown(language, words):
@@ -61,7 +62,7 @@ class ClientLibrary(harness.SystemTest):
     def install(cls):
         _, *commands = shown("sh", "-Dserver=false").replace("sudo ", "").splitlines()
         cls.installed = cls.at / "installed"
-        run("sh", "-ec", "\n".join(commands), cwd=cls.repository, DESTDIR=str(cls.installed), CXXFLAGS="-g0",
+        run("sh", "-ec", "\n".join(commands), cwd=cls.repository, DESTDIR=str(cls.installed), CXXFLAGS=QUICKLY,
             **cls.cached)
         cls.library = next(cls.installed.rglob("libstarling.so")).parent
         # How other builds find it.
@@ -75,7 +76,7 @@ class ClientLibrary(harness.SystemTest):
         shutil.copy(SOURCE / "docs/examples/example.cpp", self.project / "main.cpp")
 
     def run_it(self, *command, **environment):
-        return run(*command, cwd=self.project, CXXFLAGS=STRICT, **self.cached, **environment)
+        return run(*command, cwd=self.project, CXXFLAGS=f"{STRICT} {QUICKLY}", **self.cached, **environment)
 
     def check(self, program, **environment):
         """The program writes, resolves and removes on a real node."""
