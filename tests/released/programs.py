@@ -107,7 +107,7 @@ def build(folder: Path) -> None:
     run("tar", "-xf", folder / "source.tar", "-C", source)
     configure(source)
     run("ninja", "-C", "build", f"-j{os.cpu_count()}", *(f"tools/{name}" for name in PROGRAMS), cwd=source,
-        env={"CCACHE_SLOPPINESS": "pch_defines,time_macros", **os.environ})
+        env={**os.environ, "CCACHE_DISABLE": "1"})  # the programs are kept, so a cache would only cost time
     for name in PROGRAMS:
         put(folder, name, (source / "build/tools" / name).read_bytes())
     (folder / "source.tar").unlink()
