@@ -129,7 +129,10 @@ Progress InformedWrite::decide(Deletion, const causal::Object& current, Step& st
   // Nothing else would show a later attempt that this one has run: its tombstone is soon reaped, if there is one.
   write_.recorded |= write_id_ != 0 && causal::count_retry_records(current) < optional_records_max;
   write_.repeat = !current.live() && write_.recorded && can_record_retry(write_.partition, step.view, step.self);
-  return write_if(current.live() || write_.repeat, step);
+  // Without a write, the answer may only rest on as many replicas without a value as the write would have needed.
+  const auto needed = resolve(write_.w, {}, step.view.ring.preference_list(write_.partition).size());
+  const bool is_absent = !current.live() && read_.unanimous() && needed && read_.needed() >= *needed;
+  return write_if(!is_absent || write_.repeat, step);
 }
 
 Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& current, Step& step) {
