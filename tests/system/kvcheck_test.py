@@ -119,6 +119,12 @@ class Kvcheck(unittest.TestCase):
         self.expect("reads", *deleted, op("get", 3600, values=["a"]), fault(3590, 3601))
         self.expect("", *deleted, op("get", 3600, values=["a"]), fault(0, 3590))
 
+    def test_a_retry_outlives_a_stranded_attempt_that_was_read_and_replaced(self) -> None:
+        retried, delete, cut = {**PUT, "retried": True}, op("delete", 3, covers=["a"]), fault(0, 100, 2)
+        shown = op("get", 4, values=["a"]), op("get", 60, values=["a"])
+        self.expect("", retried, op("get", 2, values=["a"], quorum="one"), delete, *shown, cut)
+        self.expect("reads", retried, op("get", 2, values=["a"]), delete, *shown, cut)
+
     def test_a_write_in_doubt_explains_one_loss(self) -> None:
         def losses(count: int) -> list[Record]:
             return [record for n in range(1, count + 1)

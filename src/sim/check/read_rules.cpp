@@ -17,6 +17,19 @@ bool is_gone(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed
   return find_replacement(key, put, read, allowed) || has_expired(key, put, read, allowed);
 }
 
+/// Returns whether a write may have replaced only the stranded attempt of a put, which its client had read at one
+/// replica. The other replicas then keep the retry until that one tells them that both are the same put.
+bool may_have_replaced_stranded(const KeyHistory& key, OpId put) {
+  return std::ranges::any_of(key.reads(), [&](OpId id) {
+    const Op& read = key.op(id);
+    const auto uses_context = [&](OpId write) {
+      return key.op(write).client == read.client && key.op(write).began >= read.ended;
+    };
+    return read.strength == Op::Strength::one && read.values.contains(put) &&
+           std::ranges::any_of(key.covering(put), uses_context);
+  });
+}
+
 /// Returns whether an attempt of a put that is gone can still be stranded on a replica. That ends with the replica's
 /// next exchange of the key: by the repair after a read that asks it, or else by anti-entropy.
 bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions allowed) {
@@ -27,10 +40,12 @@ bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions 
       at > put.ended &&
       is_gone(key, id, {.key = put.key, .strength = Op::Strength::all, .began = *at, .ended = *at}, allowed))
     return false;
+  const bool may_show_retry = may_have_replaced_stranded(key, id);
   return std::ranges::none_of(key.reads(), [&](OpId other) {
     const Op& earlier = key.op(other);
     if (earlier.strength == Op::Strength::one || earlier.ended + read_repair >= read.began) return false;
-    const bool shows = earlier.values.contains(id);
+    const bool shows =
+        earlier.values.contains(id) && !may_show_retry;  // the stranded attempt, so it asked that replica
     const bool repairs = earlier.reader == Op::Reader::client && !earlier.scanned && earlier.began > put.ended &&
                          (shows || (earlier.strength == Op::Strength::all && !put.sloppy));
     const bool is_repaired = (shows && earlier.began + read_repair_under_faults < read.began) ||
