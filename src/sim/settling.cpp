@@ -201,11 +201,17 @@ bool Settling::identify_joiners() {
   return false;
 }
 
-/// Follows the advice of the status if a member is lost for good, and another has had to give up its votes.
+/// Follows the advice of the status if members are lost for good, and too few votes are left: half of the voters are
+/// gone, or another has had to give up its votes.
 bool Settling::remove_lost_by_force() {
   const port::ChangeRequest removal = forced_removal_of_the_lost(world_, *newest_);
-  const auto advises_it = [](const port::Problem& problem) {
-    return problem.what.contains("forgotten votes") && problem.advice.contains("--force");
+  const std::vector<NodeId> voters = newest_->voters();
+  const auto lost = std::ranges::count_if(voters, [&](NodeId voter) {
+    return std::ranges::count(removal.nodes, to_string(voter), &port::NodeName::words) > 0;
+  });
+  const auto advises_it = [&](const port::Problem& problem) {
+    return (2 * lost >= std::ssize(voters) || problem.what.contains("forgotten votes")) &&
+           problem.advice.contains("--force");
   };
   for (HostIndex host = 0; host < world_.hosts() && !removal.nodes.empty(); ++host)
     if (const auto status = status_of(host); status && std::ranges::any_of(status->problems, advises_it))

@@ -40,3 +40,7 @@ test('a missing segment is no crash', kvsim, args: ['--seed', '41268', '--no-col
 test('a moved node serves beside a takeover that was lost', kvsim,
   args: ['--seed', '1798710000285', '--nodes', '3', '--data-model', '--lost-state', '--only', '0,1,5,13', '--stop-after', '11630ms'],
   suite: ['scenarios', 'deep'], timeout: 300)
+
+# A node loses its disk, and its successor is lost in the last stage of the takeover: two of the four voters are gone.
+test('a forced removal ends a takeover that was lost', kvsim, suite: ['scenarios', 'deep'], timeout: 300,
+  args: ['--seed', '1798740001238', '--data-model', '--collections', '--only', '2,3,4,20,22,23,24,27,28,29,34', '--stop-after', '79687ms'])
