@@ -69,8 +69,13 @@ void begin_membership(Rooms& rooms, topology::Founded founded, Instant now, port
                                 rooms.boot_id_check.record_of({rooms.boot.generation, rooms.boot.nonce})});
   if (rooms.config.init == InitMode::automatic && founds_alone(rooms.config))
     out.store(rooms.tickets.next(), storage::SaveRecord{lone_record_name, "1"});
-  cluster.enter(false, rooms.boot_id_check.latest(), now, out);
+  cluster.enter(founded.was_member, rooms.boot_id_check.latest(), now, out);
   rooms.membership.trust_ourselves();
+  if (founded.was_member) {
+    cluster.voters.ask_all(out);
+    find_place(rooms, cluster, now, out);
+    return cluster.actor_check.doubt_all(cluster.ring(), out);
+  }
   if (rooms.life == Life::waiting)
     become_ready(rooms, cluster, now, out);  // nothing was ever written, so there is no actor to confirm
 }

@@ -40,6 +40,8 @@ struct FoundingConfig {
 struct Founded {
   ClusterRecord cluster;
   ring::Ring ring;
+  /// The members already knew this node when they welcomed it, so its directory is a copy from before its join.
+  bool was_member{};
 };
 
 }  // namespace starling::topology

@@ -165,7 +165,10 @@ std::optional<Founded> Joiner::on_stored(port::Ticket ticket, const Result<stora
     ring_.reset();
     return std::nullopt;
   }
-  Founded joined{cluster_, *std::move(ring_)};
+  // The contacts are from gossip, which learns of a node only after that has stored a ring.
+  const bool was_member =
+      std::ranges::count(cluster_.contacts, config_.node, &wire::FoundingPropose::Contact::node) > 0;
+  Founded joined{cluster_, *std::move(ring_), was_member};
   stop();
   return joined;
 }

@@ -44,6 +44,30 @@ TEST_CASE("agreement: a restored node that was alone can get company") {
   check_working(scene, 2, 0);
 }
 
+TEST_CASE("agreement: a member that returns to a snapshot from before its join recovers before it answers") {
+  AgreementScene scene(2);
+  Host& third = scene.world.add_host({scene.world.host(0).peer(), scene.world.host(1).peer()});
+  third.start();
+  scene.snapshots.push_back(third.disk().copy());
+  const NodeId id = third.id();
+  check_working(scene, 2, 0);
+  scene.world.host(1).kill();
+  scene.write(0, {.value = "x"});
+  REQUIRE(scene.count(0) == "2");
+  scene.world.host(0).kill();
+  scene.world.host(1).start();
+  scene.roll_back(2, false);
+  scene.world.run_for(30s);
+  REQUIRE(third.id() == id);
+  REQUIRE(third.ready());
+  CHECK_FALSE(scene.succeeds(1, port::GetRequest{.key = scene.key}));
+  CHECK(scene.count(1) == "");
+  scene.world.host(0).start();
+  scene.world.run_for(90s);
+  CHECK(scene.values(2, one_replica) == Values{"x"});
+  CHECK(scene.count(2) == "3");
+}
+
 TEST_CASE("agreement: after a restore of all nodes, plain keys work, and one command brings back the rest") {
   AgreementScene scene;
   for (HostIndex host = 0; host < 3; ++host) scene.roll_back(host);
@@ -73,6 +97,21 @@ TEST_CASE("agreement: versions that all nodes have lost are not issued again") {
     scene.world.run_for(15s);
     CHECK(scene.ask<port::AtomicReply>(0, put).version > lost);
   }
+}
+
+TEST_CASE("a delete that finds nothing at a majority still needs its own quorum") {
+  AgreementScene scene;
+  const Bytes context = scene.write(0, {.value = "x", .w = all_replicas}).context;
+  scene.part({2});
+  scene.write(0, {.tombstone = true, .context = context});
+  scene.world.run_for(15s);
+  REQUIRE(scene.values(2, one_replica) == Values{"x"});
+  CHECK(scene.succeeds(0, port::PutRequest{.key = scene.key, .tombstone = true}));
+  CHECK_FALSE(scene.succeeds(0, port::PutRequest{.key = scene.key, .tombstone = true, .w = all_replicas}));
+  scene.heal();
+  scene.world.run_for(15s);
+  scene.write(0, {.tombstone = true, .w = all_replicas});
+  CHECK(scene.values(2, one_replica).empty());
 }
 
 /// Returns how many scans at a restored node show a key whose delete all replicas had seen and reaped.
