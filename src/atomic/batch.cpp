@@ -159,8 +159,9 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext
 bool may_change(const Register& state, Batch& batch, const BatchContext& context) {
   const ClusterTime& time = context.view.time;
   if (state.value && time.has_passed(state.expires) && !planted(Bug::expiry_not_written)) return true;
-  if (!state.value && time.latest) {  // if a clock was ahead at the removal, the row would stay
-    const std::uint64_t limit_ms = time.latest->unix_ms + retry_window_ms;
+  if (!state.value && time.latest) {         // if a clock was ahead at the removal, the row would stay
+    constexpr std::uint64_t skew_ms = 5000;  // a smaller error is not worth a write
+    const std::uint64_t limit_ms = time.latest->unix_ms + skew_ms;
     if (state.expires > limit_ms + retry_window_ms) return true;
     if (!state.retiring && state.receipts.last_write_ms() > limit_ms) return true;
   }

@@ -114,7 +114,8 @@ TEST_CASE_FIXTURE(RetryWorld, "a deleted key answers retries for the window, and
 
 TEST_CASE_FIXTURE(RetryWorld, "a key deleted while the clock was ahead is swept soon after its next use") {
   const std::uint64_t right = now_ms();
-  set_time(right + 24h / 1ms);
+  SUBCASE("by a day") { set_time(right + 24h / 1ms); }
+  SUBCASE("by less than the retry window") { set_time(right + 50s / 1ms); }
   ask(a, put("x"));
   ask(a, removal());
   set_time(right);
