@@ -59,17 +59,14 @@ void Coordinator::on_client(port::ClientToken client, port::RestoreRequest reque
   if (!state) return refuse(client, state.error(), out);
   for (causal::Sibling& sibling : state->siblings)
     if (causal::is_value(sibling)) state_->compress_new(sibling, request.key, request.compress, view);
-  request.state = causal::encode(*state);
   const auto bytes = request.key.bytes.size() + request.state.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
   const auto partition = view.ring.partition_of(request.key.token);
-  Write write{.key = std::move(request.key),
-              .partition = partition,
-              .value = std::move(request.state),
-              .context = {},
-              .w = level_of(request.w, state_->config.write)};
-  state_->requests.start(JoinRequest(client, std::move(write)), bytes, *deadline, view, out);
+  Write write{.key = std::move(request.key), .partition = partition, .w = level_of(request.w, state_->config.write)};
+  const auto r = level_before_restore(partition, state_->config, view, state_->self);
+  InformedWrite restore(client, SavedState{*std::move(state)}, r, std::move(write));
+  state_->requests.start(std::move(restore), bytes, *deadline, view, out);
 }
 
 void Coordinator::on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,

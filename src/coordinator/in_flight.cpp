@@ -119,7 +119,7 @@ Progress InFlight::begin_next_stage(Work& work, Step& step) {
   auto* informed = std::get_if<InformedWrite>(&work.request);
   if (informed && informed->stage() == InformedWrite::Stage::write)
     work.request = write_request(informed->requester(), informed->take_write(), step.view);
-  else if (informed && informed->stage() == InformedWrite::Stage::repeat)
+  else if (informed && informed->stage() == InformedWrite::Stage::join)
     work.request = JoinRequest(std::get<port::ClientToken>(informed->requester()), informed->take_write());
   else if (auto* forwarded = std::get_if<ForwardedWrite>(&work.request);
            forwarded && step.view.ring.owns(issuer(), forwarded->partition()))

@@ -37,7 +37,9 @@ InformedWrite::InformedWrite(Requester requester, Intent intent, port::QuorumLev
       read_(write.key, r, write_id_, write.retry_age_ms.has_value()),
       write_(std::move(write)),
       ttl_ms_(ttl_ms) {
-  if (std::holds_alternative<Overwrite>(intent_) || std::holds_alternative<Deletion>(intent_)) read_.omit_values();
+  if (std::holds_alternative<Overwrite>(intent_) || std::holds_alternative<Deletion>(intent_) ||
+      std::holds_alternative<SavedState>(intent_))
+    read_.omit_values();
 }
 
 Progress InformedWrite::begin(Step& step) {
@@ -66,7 +68,7 @@ Progress InformedWrite::on_read(Read::Outcome outcome, Step& step) {
     if (const auto progress = check_attempt(**outcome, step)) return *progress;
     write_.recorded |= write_.retry_age_ms.has_value();
   }
-  return std::visit([&](const auto& intent) { return decide(intent, **outcome, step); }, intent_);
+  return std::visit([&](auto& intent) { return decide(intent, **outcome, step); }, intent_);
 }
 
 Progress InformedWrite::repeat(causal::Object& current, Step& step) {
@@ -86,9 +88,13 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
   const auto list = step.view.ring.preference_list(write_.partition);
   const bool needs_put =
       write_.sloppy && std::ranges::count_if(list, [&](NodeId node) { return step.reachable(node); }) == 1;
-  if (needs_put) return std::visit([&](const auto& intent) { return decide(intent, current, step); }, intent_);
-  write_.value = causal::encode(current);
-  stage_ = Stage::repeat;
+  if (needs_put) return std::visit([&](auto& intent) { return decide(intent, current, step); }, intent_);
+  return join(current);
+}
+
+Progress InformedWrite::join(const causal::Object& state) {
+  write_.value = causal::encode(state);
+  stage_ = Stage::join;
   return Progress::next_stage;
 }
 
@@ -143,6 +149,16 @@ Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& cu
   for (const causal::Dot dot : saved.dots) replaced.advance(dot);
   cover(replaced, step);
   return write_if(live_dots(current) != saved.dots, step);
+}
+
+Progress InformedWrite::decide(SavedState& saved, const causal::Object& current, Step& step) {
+  const auto is_replaced = [&](const causal::Sibling& sibling) {
+    return current.context.covers(sibling.dot) && current.find(sibling.dot) == nullptr;
+  };
+  std::erase_if(saved.state.siblings, is_replaced);
+  if (!saved.state.siblings.empty()) return join(saved.state);
+  step.out.answer(std::get<port::ClientToken>(requester_), port::PutReply{});
+  return Progress::finished;
 }
 
 Progress InformedWrite::decide(Overwrite, const causal::Object& current, Step& step) {

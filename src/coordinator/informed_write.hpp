@@ -17,6 +17,11 @@ struct SavedValue {
   causal::Dot dot;
   bool as_sibling{};
 };
+/// Joins a state of a backup, without the siblings that have been replaced since. A replica that is still empty, such
+/// as a new owner, would take those for live ones.
+struct SavedState {
+  causal::Object state;
+};
 /// Replaces all that was read, so that no clock orders it against an earlier write.
 struct Overwrite {};
 /// Adds a touch record for the values that have not expired.
@@ -25,7 +30,7 @@ struct Touch {};
 struct Expiry {};
 /// Waits for the cluster's time. Only a retry reads, to find its earlier attempts.
 struct PlainPut {};
-using Intent = std::variant<Deletion, SavedValue, Overwrite, Touch, Expiry, PlainPut>;
+using Intent = std::variant<Deletion, SavedValue, SavedState, Overwrite, Touch, Expiry, PlainPut>;
 
 /// The first stage of a write that needs the key's state or the cluster's time. Nothing is written if nothing would
 /// change.
@@ -38,8 +43,8 @@ class InformedWrite {
   enum class Stage : std::uint8_t {
     awaiting_time,
     reading,
-    write,   ///< take_write() returns the write
-    repeat,  ///< like Write::repeat, for older replicas: take_write() returns the key's state, to be joined
+    write,  ///< take_write() returns the write
+    join,   ///< take_write() returns a state: a saved one, or the key's own as a repeat for older replicas
   };
 
   /// A `ttl_ms` other than 0 sets the write's deadline.
@@ -74,6 +79,7 @@ class InformedWrite {
   std::optional<Progress> check_attempt(const causal::Object& current, Step& step);
   Progress decide(Deletion, const causal::Object& current, Step& step);
   Progress decide(const SavedValue& saved, const causal::Object& current, Step& step);
+  Progress decide(SavedState& saved, const causal::Object& current, Step& step);
   Progress decide(Overwrite, const causal::Object& current, Step& step);
   Progress decide(Touch, const causal::Object& current, Step& step);
   Progress decide(Expiry, causal::Object& current, Step& step);
@@ -81,6 +87,7 @@ class InformedWrite {
   void cover(const causal::VersionVector& replaced, const Step& step);
   /// Continues with the write, or answers that there is nothing to write.
   Progress write_if(bool changes, Step& step);
+  Progress join(const causal::Object& state);
   Progress doubt(Step& step);
   Progress give_up(Error error, Step& step);
 

@@ -129,7 +129,7 @@ class KeyRestore {
     run_steps(large_.size(), 1, step, done);
   }
 
-  /// Sends the joined state. The saved one would revive a deleted value on a replica that is still empty.
+  /// Sends the joined state. At an older node, the saved one can revive a deleted value on an empty replica.
   void join(const Completion& done) {
     if (joined_.siblings.empty() || yields_) return done({});
     parts_ = causal::encode_in_parts(std::exchange(joined_, {}));

@@ -19,6 +19,15 @@ port::RestoreRequest restored(const ring::Key& key, const causal::Object& state,
   return {.key = key, .state = causal::encode(state), .w = w};
 }
 
+/// Begins a restore, and answers its read with `current`.
+void restore(World& world, const port::RestoreRequest& request, const causal::Object& current = {}) {
+  world.messages.clear();
+  world.ask(request);
+  const auto reads = world.sent<wire::ReadRequest>();
+  if (!world.stored.empty()) world.storage_answers(got(current));
+  for (const auto& [node, read] : reads) world.reply(node, read.full ? full(read, current) : digest(read, current));
+}
+
 }  // namespace
 
 TEST_CASE("a copy has all rows of its partition as they are stored, the deleted and the cluster's own too") {
@@ -85,7 +94,7 @@ TEST_CASE("copies of partitions that are not there, and cursors of others, are r
 TEST_CASE("a kept state is joined at the replicas as it is, and done when a quorum has it") {
   World world;
   const auto state = object({sibling(a1, "then")});
-  world.ask(restored(key_of("k"), state));
+  restore(world, restored(key_of("k"), state));
   CHECK(world.stored_first<storage::Merge>().object == causal::encode(state));
   CHECK(world.sent<wire::MergeRequest>().size() == 2);
   const auto merge = world.sent_to<wire::MergeRequest>(third);
@@ -97,9 +106,21 @@ TEST_CASE("a kept state is joined at the replicas as it is, and done when a quor
   CHECK(world.coordinator.in_flight() == 0);
 }
 
+TEST_CASE("a restore sends no value that has been replaced, since an empty replica would keep it") {
+  const auto saved = object({sibling(a1, "replaced"), sibling(b1, "lost")});
+  World world;
+  restore(world, restored(key_of("k"), saved), object({}, seen({a2})));
+  CHECK(world.sent_to<wire::MergeRequest>(third).object == causal::encode(object({sibling(b1, "lost")}, seen({a1}))));
+
+  World deleted;
+  restore(deleted, restored(key_of("k"), saved), object({}, seen({a2, b1})));
+  deleted.answer<port::PutReply>();
+  CHECK(deleted.sent<wire::MergeRequest>().empty());
+}
+
 TEST_CASE("a node that is no replica restores too") {
   World world({second, third, stranger});
-  world.ask(restored(key_of("k"), object({sibling(a1, "then")}), level(1)));
+  restore(world, restored(key_of("k"), object({sibling(a1, "then")}), level(1)));
   CHECK(world.stored.empty());
   CHECK(world.sent<wire::MergeRequest>().size() == 3);
   world.reply(second, wire::MergeReply{world.sent_to<wire::MergeRequest>(second).request, {}});
@@ -108,7 +129,7 @@ TEST_CASE("a node that is no replica restores too") {
 
 TEST_CASE("what is restored goes by the ring as it is, and a replica that goes by another one is asked again") {
   World world;
-  world.ask(restored(key_of("k"), object({sibling(a1, "then")}), level(3)));
+  restore(world, restored(key_of("k"), object({sibling(a1, "then")}), level(3)));
   const auto merge = world.sent_to<wire::MergeRequest>(second);
   world.reply(second, wire::MergeReply{merge.request, Error{ErrorCode::stale_ring, ""}});
   world.messages.clear();
@@ -130,18 +151,18 @@ TEST_CASE("no state, too few replicas, a full disk: a restored key says so") {
 
   world.answers.clear();
   world.down = {second, third};
-  world.ask(restored(key_of("k"), object({sibling(a1, "then")})));
+  restore(world, restored(key_of("k"), object({sibling(a1, "then")})));
   CHECK(world.failure() == ErrorCode::unavailable);
 
   world.answers.clear();
   world.down = {third};
-  world.ask(restored(key_of("k"), object({sibling(a1, "then")})));
+  restore(world, restored(key_of("k"), object({sibling(a1, "then")})));
   world.storage_answers(fail(ErrorCode::disk_full, "no room"));
   CHECK(world.failure() == ErrorCode::disk_full);
 
   world.answers.clear();
   world.stored.clear();
-  world.ask(restored(key_of("k"), object({sibling(a1, "then")})));
+  restore(world, restored(key_of("k"), object({sibling(a1, "then")})));
   world.pass(3s);
   CHECK(world.failure() == ErrorCode::timed_out);
 }
