@@ -21,17 +21,17 @@ struct RetryRule {
 RetryRule rule_for(Purpose purpose) {
   switch (purpose) {
     case Purpose::client:
-    case Purpose::wait: return {.attempts = 1};
+    case Purpose::wait:
+    case Purpose::optional: return {.attempts = 1};
     case Purpose::upload_record: return {.attempts = 5};
     case Purpose::chunk: return {.attempts = 5, .timeout = 10s};
     case Purpose::sweep: return {.attempts = 1, .timeout = 10s};
-    case Purpose::optional: return {.attempts = 1, .timeout = 500ms};
   }
   return {};
 }
 
 std::optional<Duration> timeout_for(Purpose purpose, const Options& options) {
-  return options.timeout && purpose != Purpose::optional ? options.timeout : rule_for(purpose).timeout;
+  return options.timeout ? options.timeout : rule_for(purpose).timeout;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "base/crc32.hpp"
 #include "gateway/large/chunks.hpp"
+#include "gateway/large/entry.hpp"
 #include "gateway/large/envelope.hpp"
 #include "ring/reserved_bucket.hpp"
 #include "store_node.hpp"
@@ -302,4 +303,21 @@ TEST_CASE("of the parts that a client asks for at once few are gathered at a tim
     answer_all();
   }
   CHECK(got == 10);
+}
+
+TEST_CASE("a commit on slow disks still records that its manifest has landed, so that its space can be reclaimed") {
+  Beside beside;
+  beside.client.gateway.chunk_bytes = 100;
+  beside.client.gateway.inline_bytes_max = 1000;
+  beside.node.trouble = [](const port::ClientRequest& request) -> std::optional<Error> {
+    const auto* put = std::get_if<port::PutRequest>(&request);
+    if (put == nullptr || put->timeout.value_or(2s) >= 1s) return std::nullopt;
+    return Error{ErrorCode::in_doubt, "a commit takes a second"};
+  };
+  upload(beside, "film", pattern(2000));
+  const auto is_final = [](const auto& stored) {
+    if (ring::classify(stored.first) != ring::KeyKind::upload_entry) return false;
+    return large::decode_entry(stored.second.back().value).value().is_final();
+  };
+  CHECK(std::ranges::count_if(beside.node.keys, is_final) == 1);
 }
