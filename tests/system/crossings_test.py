@@ -77,14 +77,19 @@ def main():
     if unknown := set(options.events) - set(EVENTS):
         parser.error(f"there is no event {', '.join(unknown)}")
     events = [event for event in options.events or EVENTS if event not in options.without]
-    wrong, skipped = 0, []
+    wrong, skipped, failed = 0, [], []
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
         columns = {event: pool.submit(run_column, event, options.nodes) for event in events}
         for event, column in columns.items():
             try:
-                wrong += report(event, *column.result())
+                if column.result()[0]:
+                    failed.append(event)
+                else:
+                    wrong += report(event, *column.result())
             except Unavailable as reason:
                 skipped.append(f"{event}, because {reason}")
+    for event in failed:  # last, because the test runner shows only the end of the output
+        wrong += report(event, *columns[event].result())
     print(f"{len(FEATURES) * (len(events) - len(skipped))} cells ran, {wrong} failed")
     if skipped:
         print(f"skipped: {'; '.join(skipped)}")
