@@ -23,7 +23,7 @@ struct ClusterRecord {
   ClusterId cluster;
   Secret secret{};  ///< known to members only; signs the contexts that clients carry
   NodeId founder;
-  std::vector<wire::FoundingPropose::Contact> contacts;  ///< where the founding members were, ourselves included
+  std::vector<wire::FoundingPropose::Contact> contacts;  ///< where the members were when this node founded or joined
 };
 
 Bytes encode(const ClusterRecord& record);
