@@ -61,7 +61,8 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   if (in_full && attempt_->joining && reply.object.empty()) return std::nullopt;  // its digest, a second time
   if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
     step.read_latency.of(attempt_->is_remote(*place)).on_answer(step.view.now - attempt_->began);
-  const storage::WriteMemory memory{reply.write_replaced, reply.remembered_ms, reply.reaped_ms, reply.received_ms};
+  const storage::WriteMemory memory{reply.write_replaced, reply.remembered_ms, reply.reaped_ms, reply.received_ms,
+                                    std::move(reply.unreceived)};
   if (!in_full) {
     take_memory(memory, nullptr);
     return take_digest(*place, reply.digest, step);

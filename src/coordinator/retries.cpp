@@ -33,6 +33,23 @@ std::uint64_t single_use_id(const Write& write) {
   return sibling.request;
 }
 
+namespace {
+
+/// Returns whether, for each actor in the key's context, some witness has received all of its recent writes.
+bool have_received_together(std::span<const Witness> witnesses, const causal::Object& current, std::uint64_t age_ms) {
+  return std::ranges::all_of(current.context.entries(), [&](causal::Dot highest) {
+    const auto is_recent_gap = [&](const auto& gap) { return gap.actor == highest.actor && gap.age_ms <= age_ms; };
+    return std::ranges::any_of(witnesses, [&](const Witness& witness) {
+      const storage::WriteMemory& memory = witness.memory;
+      const bool names_gaps = memory.received_ms > age_ms || !memory.unreceived.empty();
+      return memory.remembered_ms > age_ms && names_gaps && witness.context.covers(highest) &&
+             std::ranges::none_of(memory.unreceived, is_recent_gap);
+    });
+  });
+}
+
+}  // namespace
+
 bool would_remember(std::span<const Witness> witnesses, std::uint32_t needed, const causal::Object& current,
                     std::uint64_t age_ms) {
   std::uint32_t remembering = 0;
@@ -42,9 +59,11 @@ bool would_remember(std::span<const Witness> witnesses, std::uint32_t needed, co
     if (is_older_release || memory.remembered_ms > age_ms) ++remembering;
     if (is_older_release || memory.received_ms > age_ms) (received ? *received : received.emplace()).join(context);
   }
-  return remembering >= needed && received && std::ranges::all_of(current.siblings, [&](const auto& sibling) {
-           return causal::is_retry_record(sibling) || received->covers(sibling.dot);
-         });
+  const auto is_received = [&](const causal::Sibling& sibling) {
+    return causal::is_retry_record(sibling) || received->covers(sibling.dot);
+  };
+  return remembering >= needed && ((received && std::ranges::all_of(current.siblings, is_received)) ||
+                                   have_received_together(witnesses, current, age_ms));
 }
 
 bool is_unchanged(const causal::Object& current, const Write& write, std::uint64_t age_ms,

@@ -27,7 +27,7 @@ struct Witness {
 
 /// Returns whether the witnesses would know of any attempt that was replaced in the last `age_ms`. One that reached a
 /// quorum is known to one of any `needed` replicas. Any other is known to a replica that has received all that its
-/// replacement covers.
+/// replacement covers, or all that the key's context covers of the attempt's actor.
 bool would_remember(std::span<const Witness> witnesses, std::uint32_t needed, const causal::Object& current,
                     std::uint64_t age_ms);
 

@@ -32,7 +32,8 @@ wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& an
           .write_replaced = got.write.replaced,
           .remembered_ms = got.write.remembered_ms,
           .reaped_ms = got.write.reaped_ms,
-          .received_ms = got.write.received_ms};
+          .received_ms = got.write.received_ms,
+.unreceived = std::move(got.write.unreceived)};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

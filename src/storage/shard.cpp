@@ -303,7 +303,8 @@ void Shard::keep_digest(Token token, const causal::Object& object) {
 Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   const auto& [partition, key, exists, share, asked_for, can_wait] = place;
   if (asked_for && !planted(Bug::digest_outdated)) keep_digest(key.token, stripped);
-  if (!stripped.context.empty()) slot(partition).unreceived.on_stored(stripped.context, replaced_.now_ms());
+  if (!stripped.context.empty())
+    slot(partition).unreceived.on_stored(stripped.context, slot(partition).state.seen(), replaced_.now_ms());
   if (!item_changes_.empty()) item_changes_.record(key, stripped, slot(partition).state.seen(), replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());

@@ -30,11 +30,14 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
   if (write_id == 0) return {};
   const Slot& slot = this->slot(partition);
   const std::uint64_t since = std::max(slot.gained_ms, replaced_.complete_since_ms(slot.life, key, write_id));
-  const std::uint64_t unreceived = slot.unreceived.written_by_ms(stored.context, slot.state.seen());
-  return {.replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id),
-          .remembered_ms = replaced_.now_ms() - since,
-          .reaped_ms = reaped_ms_,
-          .received_ms = replaced_.now_ms() - std::max(since, unreceived)};
+  WriteMemory memory{
+      .replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id),
+      .remembered_ms = replaced_.now_ms() - since,
+      .reaped_ms = reaped_ms_,
+      .received_ms = replaced_.now_ms() - since,
+      .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms())};
+  for (const UnreceivedActor& one : memory.unreceived) memory.received_ms = std::min(memory.received_ms, one.age_ms);
+  return memory;
 }
 
 Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVector* base) {

@@ -1,10 +1,11 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "causal/seen.hpp"
+#include "storage/write_memory.hpp"
 
 namespace starling::storage {
 
@@ -15,34 +16,32 @@ namespace starling::storage {
 class UnreceivedWrites {
  public:
   /// Notes the stripped context of a row, whose entries all lie beyond a gap in `seen`.
-  void on_stored(const causal::VersionVector& context, std::uint64_t now_ms) {
-    for (const causal::Dot dot : context.entries())
-      if (Mention& highest = highest_[dot.actor]; dot.n > highest.n) highest = {dot.n, now_ms};
-  }
+  void on_stored(const causal::VersionVector& context, const causal::Seen& seen, std::uint64_t now_ms);
 
   /// Notes that `seen` is about to be joined with another replica's, which hides the gaps that it closes.
-  void on_adopted(const causal::Seen& seen, const causal::Seen& other) {
-    for (const auto& [actor, highest] : highest_)
-      if (const std::uint64_t missing = seen.base()[actor] + 1; missing <= highest.n && missing <= other.max(actor))
-        hidden_ms_ = std::max(hidden_ms_, highest.at_ms);
-  }
+  void on_adopted(const causal::Seen& seen, const causal::Seen& other);
 
-  /// Returns a time by which all unreceived writes that the context covers had been written.
-  std::uint64_t written_by_ms(const causal::VersionVector& context, const causal::Seen& seen) const {
-    std::uint64_t latest = hidden_ms_;
-    for (const auto& [actor, highest] : highest_)
-      if (context[actor] > seen.base()[actor]) latest = std::max(latest, highest.at_ms);
-    return latest;
-  }
+  /// Returns the actors of the unreceived writes that the context may cover.
+  std::vector<UnreceivedActor> covered_by(const causal::VersionVector& context, const causal::Seen& seen,
+                                          std::uint64_t now_ms) const;
 
  private:
-  struct Mention {
-    std::uint64_t n{};
+  /// A range of counters that a context first covered at `at_ms`, when some of them were not in `seen`.
+  struct Gap {
+    std::uint64_t first{};
+    std::uint64_t last{};
     std::uint64_t at_ms{};
   };
+  struct Actor {
+    std::uint64_t covered{};    ///< the highest counter in any stored context
+    std::vector<Gap> gaps;      ///< in ascending order
+    std::uint64_t hidden_ms{};  ///< the time of the latest gap that another replica's `seen` has closed
+  };
 
-  std::map<ActorId, Mention> highest_;
-  std::uint64_t hidden_ms_{};
+  /// Returns the time of the last gap that still lacks a counter up to `limit`, or 0.
+  static std::uint64_t latest_gap_ms(ActorId id, const Actor& actor, std::uint64_t limit, const causal::Seen& seen);
+
+  std::map<ActorId, Actor> actors_;
 };
 
 }  // namespace starling::storage

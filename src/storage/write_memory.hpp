@@ -2,8 +2,19 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
+
+#include "base/ids.hpp"
 
 namespace starling::storage {
+
+/// An actor of which a key's context covers writes that a replica has not received.
+struct UnreceivedActor {
+  ActorId actor;
+  std::uint64_t age_ms{};  ///< all those writes are at least so old
+
+  friend bool operator==(const UnreceivedActor&, const UnreceivedActor&) = default;
+};
 
 /// What a replica knows about the write whose request id came with a read.
 struct WriteMemory {
@@ -14,6 +25,7 @@ struct WriteMemory {
   /// For so long the key's context has covered no new write that the replica has not received, and whose request id it
   /// therefore does not know. Valid only with the full state.
   std::uint64_t received_ms{};
+  std::vector<UnreceivedActor> unreceived{};  ///< the same by actor; empty from an older release
 };
 
 }  // namespace starling::storage

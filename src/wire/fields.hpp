@@ -63,10 +63,11 @@ constexpr MessageKind kind(Type<ReadRequest>) { return {0, "read_request"}; }
 auto fields(Of<ReadRequest> auto& m) {
   return list(m.request, m.epoch, m.partition, m.key, m.full, m.ttl, since(4, m.write_id));
 }
+auto fields(Of<storage::UnreceivedActor> auto& m) { return std::tie(m.actor, m.age_ms); }
 constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
 auto fields(Of<ReadReply> auto& m) {
   return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced),
-              since(5, m.remembered_ms), since(5, m.reaped_ms), since(5, m.received_ms));
+              since(5, m.remembered_ms), since(5, m.reaped_ms), since(5, m.received_ms), since(6, m.unreceived));
 }
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {

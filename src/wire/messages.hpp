@@ -13,6 +13,7 @@
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
+#include "storage/write_memory.hpp"
 #include "wire/atomic_messages.hpp"
 #include "wire/bucket_messages.hpp"
 #include "wire/member_update.hpp"
@@ -50,10 +51,11 @@ struct ReadReply {
   std::uint64_t digest{};
   Bytes object;     ///< filled and encoded when asked in full, else empty
   bool verified{};  ///< as in storage::GetAnswer
-  bool write_replaced{};  ///< these four as in storage::WriteMemory
+  bool write_replaced{};  ///< these five as in storage::WriteMemory
   std::optional<std::uint64_t> remembered_ms{};
   std::uint64_t reaped_ms{};
   std::uint64_t received_ms{};
+  std::vector<storage::UnreceivedActor> unreceived{};
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 

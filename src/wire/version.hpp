@@ -17,6 +17,7 @@ namespace starling::wire {
 /// 5: retries leave records (causal/retry_record.hpp), and replicas say how long they remember replaced writes.
 /// Once that upgrade is finished, rings name incarnations, registers hold all receipts, and atomic keys can be watched.
 /// 6: a node that joins only on an operator's word may still ask for the place of its lost disk.
+/// Replicas say by actor which writes they have not received.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 6;

@@ -45,14 +45,13 @@ test('a moved node serves beside a takeover that was lost', kvsim,
 test('a forced removal ends a takeover that was lost', kvsim, suite: ['scenarios', 'deep'], timeout: 300,
   args: ['--seed', '1798740001238', '--data-model', '--collections', '--only', '2,3,4,20,22,23,24,27,28,29,34', '--stop-after', '79687ms'])
 
-# Seeds that break a rule, and whose cause is not yet known.
 foreach name, arguments : {
-  # A quorum backup shows two values ten seconds after they were replaced, beside restores, takeovers and leaves.
+  # A restore sends a value that was deleted long ago, while the key moves to an empty replica.
   'a backup shows no value that was replaced long before': ['--seed', '1798750001874', '--backups', '--data-model', '--maintenance',
     '--no-collections', '--only', 'none'],
-  # During a replacement and a link that loses large packets, retries end in doubt although a quorum is serving.
+  # Each replica has missed a write of the partition seconds before the retry's first attempt.
   'a retry is decided beside a replacement and a narrow link': ['--seed', '1798750001618', '--ring-changes', 'always', '--data-model',
     '--lost-state', '--only', '2,4,7', '--stop-after', '10413ms'],
 }
-  test(name, kvsim, args: arguments, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+  test(name, kvsim, args: arguments, suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
