@@ -113,6 +113,16 @@ TEST_CASE("a node starts on a full disk, says so, and deletes there") {
   }
 }
 
+TEST_CASE("a node starts on a full disk although another program takes all space that becomes free") {
+  Full disk(100'000);
+  disk.fill(900);
+  for (int life = 0; life < 3; ++life) {
+    REQUIRE(disk.run(SaveRecord{"ring", Bytes(3000, 'r')}));
+    disk.machine.mount().capacity = disk.machine.mount().files().bytes();
+    disk.restart();
+  }
+}
+
 TEST_CASE("a disk that was enlarged takes writes again, without a start") {
   Full disk(500'000);
   disk.fill(5000);

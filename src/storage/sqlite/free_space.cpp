@@ -78,6 +78,7 @@ Result<> FreeSpace::maintain(Engine::Pace pace) {
     auto moved = log_.maintain(pace);
     if (moved || !reserve_ || moved.error().code != ErrorCode::disk_full) return moved;
   } else if (log_.bytes() <= log_bytes_max) {
+    reserve_->refill(unit_);  // or another program takes the space that the last transaction has left
     return {};
   }
   on_full();
