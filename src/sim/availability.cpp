@@ -222,7 +222,7 @@ void Availability::judge(const AtomicOp& op, OpId id, Token token) {
 void Availability::poll(World& world) {
   for (HostIndex index = 0; index < world.hosts(); ++index) {
     Host& host = world.host(index);
-    const bool was_running = !host.up() && running_.erase(index) > 0;
+    if (!host.up()) running_.erase(index);
     if (host.up() && running_.insert(index).second) verdict_.coverage.judge("exits");
     if (host.up() || !host.halted() || !host.halted()->failed) {
       ended_.erase(index);
@@ -237,7 +237,7 @@ void Availability::poll(World& world) {
     };
     // An empty directory has no reserve, so a node cannot store its identity on a full disk.
     const bool may_be_empty =
-        !was_running && (!host.has_run() || has_lost([](const Loss& loss) { return loss.silent; }));
+        host.failed_to_open() && (!host.has_run() || has_lost([](const Loss& loss) { return loss.silent; }));
     const bool cannot_begin = may_be_empty && host.disk().ailment() == Ailment::full;
     // Damage that is found at once ends between two polls.
     const bool was_damaged = has_lost([&](const Loss& loss) { return loss.silent && loss.until >= recently; });

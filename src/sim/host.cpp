@@ -66,6 +66,7 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
 void Host::start() {
   if (up()) return;
   auto boot = disk_.boot();
+  failed_to_open_ = !boot;
   if (!boot) {
     disk_.crash();
     halted_ = port::Halt{.failed = true, .why = boot.error().message};

@@ -74,6 +74,8 @@ class Host final : public Endpoint {
   bool has_run() const { return id() != NodeId{}; }
   /// Why the process stopped by itself, if the last one did.
   const std::optional<port::Halt>& halted() const { return halted_; }
+  /// Returns whether that process could not even open its directory.
+  bool failed_to_open() const { return failed_to_open_; }
   /// Returns null while the process is down.
   const ring::Policy* policy() const { return node_ ? &node_->policy() : nullptr; }
   /// Fails if the process, which must be up, serves no users now.
@@ -122,6 +124,7 @@ class Host final : public Endpoint {
   wire::Hello hello_;
   bool ready_{};
   bool frozen_{};
+  bool failed_to_open_{};
   bool release_pinned_{};
   std::deque<port::Event> kept_;
   std::map<Epoch, Instant> told_of_;

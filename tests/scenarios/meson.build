@@ -46,6 +46,9 @@ test('a forced removal ends a takeover that was lost', kvsim, suite: ['scenarios
   args: ['--seed', '1798740001238', '--data-model', '--collections', '--only', '2,3,4,20,22,23,24,27,28,29,34', '--stop-after', '79687ms'])
 
 foreach name, arguments : {
+  # A node is started on a full disk from a copy of its wiped directory, in the same instant in which it is killed.
+  'an empty directory on a full disk is no unexplained exit': ['--seed', '1798770002006', '--nodes', '3', '--data-model', '--lost-state',
+    '--only', '3,4,6,7', '--stop-after', '7968ms'],
   # A restore sends a value that was deleted long ago, while the key moves to an empty replica.
   'a backup shows no value that was replaced long before': ['--seed', '1798750001874', '--backups', '--data-model', '--maintenance',
     '--no-collections', '--only', 'none'],
