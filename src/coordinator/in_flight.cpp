@@ -44,6 +44,7 @@ void InFlight::on_storage(std::uint64_t number, Result<storage::Answer>&& answer
 }
 
 void InFlight::on_peer_lost(NodeId peer, const View& view, port::Outbox& out) {
+  replica_latencies_.forget(peer);
   for (std::uint32_t slot = 0; slot < works_.slots(); ++slot)
     if (const auto number = works_.in_slot(slot))
       react(*number, view, out, [&](auto& request, Step& step) { return request.on_peer_lost(peer, step); });
@@ -81,7 +82,8 @@ void InFlight::wake(std::uint64_t number, const View& view, port::Outbox& out) {
 }
 
 Step InFlight::step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number) {
-  return {config_, self_, secret_, read_latency_, last_acks_, view, out, number, deadline, deadline};
+  return {config_, self_,  secret_,  read_latency_, replica_latencies_, last_acks_, view,
+          out,     number, deadline, deadline};
 }
 
 void InFlight::settle(Work& work, Progress progress, Step& step) {

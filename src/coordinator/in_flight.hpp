@@ -59,6 +59,8 @@ class InFlight {
   template <class Reply>
   void on_message(NodeId from, Reply& reply, const View& view, port::Outbox& out) {
     works_.expect(reply.request.value);
+    if constexpr (port::OneOf<Reply, wire::ReadReply, wire::ScanReply>)
+      replica_latencies_.on_answer(from, reply.request, view.now);
     if (Trace* trace = trace_of(reply.request.value)) trace->answered(view.now, from, error_in(reply));
     react(reply.request.value, view, out, [&](auto& request, Step& step) {
       if constexpr (requires { request.on_message(from, std::move(reply), step); })
@@ -128,6 +130,7 @@ class InFlight {
   NodeId self_;
   Secret secret_;
   ReadLatency read_latency_;
+  ReplicaLatencies replica_latencies_;
   std::map<NodeId, LastAck> last_acks_;
   SlotTable<Work> works_;
   std::size_t bytes_{};  ///< of those that are waited for

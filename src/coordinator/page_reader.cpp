@@ -27,12 +27,7 @@ void make_confirming(storage::Scan& scan, const storage::ScanAnswer& first) {
 }  // namespace
 
 Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step) {
-  auto replicas = ReplicaSet::of_reads(step.view, scan.partition, step.self);
-  if (round_ && scan.items)  // or each round would wait anew for a replica that is silent
-    replicas.put_last([&](NodeId node) {
-      const auto place = round_->asking.replicas().place_of(node);
-      return !place || !round_->asking.has_answered(*place);
-    });
+  const auto replicas = ReplicaSet::of_reads(step, scan.partition);
   const auto needed = resolve(level_, step.config.read, replicas.size());
   if (!needed) return give_up(needed.error(), step);
   if (auto enough = enough_reachable(replicas, Quorum(replicas.size(), *needed), step); !enough)
@@ -78,6 +73,7 @@ void PageReader::ask(std::uint32_t place, Step& step) {
   if (node == step.self) return step.out.store(step.ticket(), std::move(scan));
   if (round_->pages.empty() && OwnZone(step.view.ring, step.self).is_remote(node))
     step.out.notice(port::NoticeKind::read_left_zone);
+  step.replica_latencies.on_asked(node, step.request(), step.view.now);
   step.out.send(node, wire::ScanRequest{.request = step.request(),
                                         .epoch = round_->version,
                                         .partition = scan.partition,

@@ -19,7 +19,7 @@ Read::Attempt::Attempt(const ReplicaSet& replicas, std::uint32_t needed)
 Read::Outcome Read::begin(Step& step) {
   const ring::Ring& ring = step.view.ring;
   const PartitionId partition = ring.partition_of(key_.token);
-  const auto replicas = ReplicaSet::of_reads(step.view, partition, step.self);
+  const auto replicas = ReplicaSet::of_reads(step, partition);
   const auto needed = resolve(r_, step.config.read, replicas.size());
   if (!needed) return std::unexpected(needed.error());
   outdated_ = false;
@@ -114,6 +114,7 @@ void Read::ask(std::uint32_t place, bool full, Step& step) {
     step.out.store(step.ticket(), storage::Get{attempt_->partition, key_, write_id_, omits_values_});
     return;
   }
+  if (key_.kind != ring::KeyKind::chunk) step.replica_latencies.on_asked(node, step.request(), step.view.now);
   step.out.send(node, wire::ReadRequest{.request = step.request(),
                                         .epoch = attempt_->version,
                                         .partition = attempt_->partition,

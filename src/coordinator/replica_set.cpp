@@ -13,14 +13,16 @@ ReplicaSet::ReplicaSet(std::span<const NodeId> list, NodeId self) {
   move_up(self, 0);
 }
 
-ReplicaSet ReplicaSet::of_reads(const View& view, PartitionId partition, NodeId self) {
+ReplicaSet ReplicaSet::of_reads(const Step& step, PartitionId partition) {
+  const View& view = step.view;
+  const NodeId self = step.self;
   if (planted(Bug::newcomer_read)) return {view.ring.write_lists(partition)[1], self};
   ReplicaSet set(view.ring.preference_list(partition), self);
   if (const auto reader = view.reader()) set.move_up(*reader, 1);
-  if (const OwnZone zone(view.ring, self); zone.named()) {
-    set.put_last([&](NodeId node) { return zone.is_remote(node); });
-    set.put_last([&](NodeId node) { return view.peers.suspected(node); });
-  }
+  const OwnZone zone(view.ring, self);
+  if (zone.named()) set.put_last([&](NodeId node) { return zone.is_remote(node); });
+  set.put_fast_first(step);
+  if (zone.named()) set.put_last([&](NodeId node) { return view.peers.suspected(node); });
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
   if (view.slow_disks != nullptr && !view.slow_disks->empty())
     set.put_last([&](NodeId node) { return view.has_slow_disk(node); });
@@ -34,6 +36,22 @@ ReplicaSet ReplicaSet::of_writes(const ring::Ring& ring, PartitionId partition, 
     for (const auto list : ring.write_lists(partition)) set.add(list);
   set.move_up(self, 0);
   return set;
+}
+
+void ReplicaSet::put_fast_first(const Step& step) {
+  // Smaller differences come from the sizes of the answers, and from scheduling.
+  static constexpr Duration margin = 20ms;
+  const auto is_much_faster = [&](NodeId node, NodeId other) {
+    const Duration slower = step.replica_latencies.of(other, step.view.now);
+    if (slower <= margin) return false;
+    const OwnZone zone(step.view.ring, step.self);
+    const bool leaves_zone = zone.is_remote(node) && !zone.is_remote(other);
+    const Duration faster = step.replica_latencies.of(node, step.view.now);
+    return slower > faster * 3 / 2 + (leaves_zone ? step.config.hedge_remote_floor : margin);
+  };
+  for (std::uint32_t next = nodes_[0] == step.self ? 2 : 1; next < size_; ++next)
+    for (std::uint32_t place = next; place > 0 && is_much_faster(nodes_[place], nodes_[place - 1]); --place)
+      std::swap(nodes_[place], nodes_[place - 1]);
 }
 
 void ReplicaSet::add(std::span<const NodeId> list) {

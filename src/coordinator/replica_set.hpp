@@ -8,6 +8,7 @@
 
 #include "base/ids.hpp"
 #include "coordinator/config.hpp"
+#include "coordinator/step.hpp"
 #include "ring/ring.hpp"
 
 namespace starling::coordinator {
@@ -21,8 +22,8 @@ class ReplicaSet {
   ReplicaSet(std::span<const NodeId> list, NodeId self);
   /// Whom reads ask. A replica that reads here at present comes second: the requests to it then share packets with the
   /// answers to it. Those that have missed writes, as far as we know, come after the others, and slow disks last.
-  /// Among equally healthy replicas, those in this node's zone come first.
-  static ReplicaSet of_reads(const View& view, PartitionId partition, NodeId self);
+  /// Among equally healthy replicas, those in this node's zone come first, and those that answer much sooner.
+  static ReplicaSet of_reads(const Step& step, PartitionId partition);
   /// Everybody who takes writes: of a partition that moves, those of both lists.
   static ReplicaSet of_writes(const ring::Ring& ring, PartitionId partition, NodeId self);
 
@@ -42,6 +43,8 @@ class ReplicaSet {
 
  private:
   ReplicaSet() = default;
+  /// Moves each peer ahead of those whose latency is much higher.
+  void put_fast_first(const Step& step);
   void add(std::span<const NodeId> list);
   /// If the node is in the set, and behind that place. The others keep their order.
   void move_up(NodeId node, std::uint32_t place);

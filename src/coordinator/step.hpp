@@ -9,6 +9,7 @@
 #include "coordinator/config.hpp"
 #include "coordinator/context_secrets.hpp"
 #include "coordinator/latency_estimate.hpp"
+#include "coordinator/replica_latencies.hpp"
 #include "port/outbox.hpp"
 
 namespace starling::coordinator {
@@ -33,6 +34,7 @@ struct Step {
   NodeId self;
   const Secret& founders_secret;
   ReadLatency& read_latency;
+  ReplicaLatencies& replica_latencies;
   std::map<NodeId, LastAck>& last_acks;
   const View& view;
   port::Outbox& out;
