@@ -13,6 +13,7 @@
 #include "storage/log/disk_files.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/log/salvage_log.hpp"
+#include "storage/records.hpp"
 #include "support/temp_directory.hpp"
 
 /// What the log engine makes of the files that it finds.
@@ -181,6 +182,24 @@ TEST_CASE("a lost newest segment is noticed through the saved index, and through
     REQUIRE(log.salvage());
     REQUIRE(log.open());
     CHECK(log.whole_rows(10) == 10);
+  }
+}
+
+TEST_CASE("a damaged manifest needs a salvage after a crash, and none after a clean stop") {
+  for (const bool clean_stop : {false, true}) {
+    Logged log;
+    log.write(0, 20);
+    REQUIRE(log.engine().begin());
+    REQUIRE(log.engine().save_record(storage::clean_stop_record, clean_stop ? "yes" : ""));
+    REQUIRE(log.engine().commit());
+    REQUIRE(log.engine().maintain(Engine::Pace::idle));
+    log.kill();
+    log.flip("manifest", 1);
+    REQUIRE(log.open().has_value() == clean_stop);
+    if (clean_stop) continue;
+    REQUIRE(log.salvage());
+    REQUIRE(log.open());
+    CHECK(log.whole_rows(20) == 20);
   }
 }
 

@@ -20,6 +20,10 @@ std::optional<Manifest> read_manifest(Files& files) {
   return in.finished() ? std::optional(std::move(manifest)) : std::nullopt;
 }
 
+bool is_manifest_damaged(Files& files) {
+  return has_file(files, manifest_file).value_or(false) && !read_manifest(files);
+}
+
 Result<> write_manifest(Files& files, const Manifest& manifest) {
   std::size_t size = 3 * varint_bytes_max;
   for (const auto& [name, record] : manifest.records) size += 2 * varint_bytes_max + name.size() + record.size();

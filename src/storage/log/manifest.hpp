@@ -20,6 +20,8 @@ struct Manifest {
 
 /// Returns nothing if the manifest is missing, damaged or unreadable.
 std::optional<Manifest> read_manifest(Files& files);
+/// Returns whether there is a manifest that read_manifest() cannot read.
+bool is_manifest_damaged(Files& files);
 /// Replaces the manifest atomically.
 Result<> write_manifest(Files& files, const Manifest& manifest);
 

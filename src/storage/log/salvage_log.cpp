@@ -55,6 +55,7 @@ class LogSalvage {
     auto damage = map_damage(files_, std::max(manifest_.end, saved->proven));
     if (!damage) return std::unexpected(std::move(damage.error()));
     damage_ = *std::move(damage);
+    if (is_manifest_damaged(files_) && !damage_.segments.empty()) damage_.damaged.insert(damage_.segments.back());
     indexes_ = std::move(saved->indexes);
     if (saved->start) indexed_to_ = {saved->start->segment, saved->start->offset};
     return {};

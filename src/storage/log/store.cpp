@@ -12,6 +12,7 @@
 #include "storage/log/file_names.hpp"
 #include "storage/log/manifest.hpp"
 #include "storage/log/recovery.hpp"
+#include "storage/records.hpp"
 
 namespace starling::storage::log {
 
@@ -54,8 +55,20 @@ Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const L
   });
   if (!log) return std::unexpected(std::move(log.error()));
   store->log_.emplace(*std::move(log));
+  if (auto confirmed = store->confirm_end(); !confirmed) return std::unexpected(std::move(confirmed.error()));
   if (auto measured = store->measure_collections(); !measured) return std::unexpected(std::move(measured.error()));
   return store;
+}
+
+/// After a crash only the manifest shows that the last frames are missing, and a disk that damages one can lose both.
+Result<> Store::confirm_end() {
+  if (!is_manifest_damaged(*files_)) return {};
+  Bytes bytes;
+  const auto clean_stop =
+      find({TableId::Kind::records}, {.bytes = clean_stop_record, .token = Token{hash64(clean_stop_record)}}, bytes);
+  if (!clean_stop) return std::unexpected(clean_stop.error());
+  if (*clean_stop) return {};
+  return fail(ErrorCode::storage_failed, "the manifest is damaged, so the end of the log cannot be confirmed");
 }
 
 // --- Transactions -----------------------------------------------------------------------------

@@ -101,6 +101,7 @@ class Store {
   Store() = default;
 
   /// Returns where the current transaction's frame will be written.
+  Result<> confirm_end();
   Place frame_place() const { return log_->next(); }
   std::optional<Index::Slot> only_slot(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
