@@ -41,16 +41,23 @@ bool has_retry_record(const Object& object, std::uint64_t request) {
   return std::ranges::any_of(object.siblings, [&](const Sibling& sibling) { return is_record_of(sibling, request); });
 }
 
+bool has_found_nothing(const Object& object, std::uint64_t request) {
+  return std::ranges::any_of(object.siblings, [&](const Sibling& sibling) {
+    return is_record_of(sibling, request) && (sibling.flags & found_nothing_flag) != 0;
+  });
+}
+
 bool has_attempt(const Object& object, std::uint64_t request) {
   return std::ranges::any_of(object.siblings, [&](const Sibling& sibling) { return is_attempt_of(sibling, request); });
 }
 
-void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc) {
+void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc, bool found_nothing) {
   ensure(names_single_write(request), "a retry record names a single write");
   ensure(!filled.context.covers(dot), "a retry record needs a dot that nobody has seen");
   const Sibling record{.dot = dot,
                        .tombstone = true,
-                       .flags = retry_record_flag | (has_attempt(filled, request) ? 0 : write_replaced_flag),
+                       .flags = retry_record_flag | (has_attempt(filled, request) ? 0 : write_replaced_flag) |
+                                (found_nothing ? found_nothing_flag : 0),
                        .hlc = hlc,
                        .request = request ^ record_id_bit,
                        .value = {}};

@@ -20,6 +20,8 @@ namespace starling::causal {
 inline constexpr std::uint32_t retry_record_flag = 1U << 3;
 /// Sibling flag of a retry record: its write has been replaced, deleted or removed as expired.
 inline constexpr std::uint32_t write_replaced_flag = 1U << 28;
+/// Sibling flag of a retry record: its write is a touch that found no value. A record has no other use for this bit.
+inline constexpr std::uint32_t found_nothing_flag = 1U << 4;
 /// A key with this many records refuses further retries as in doubt.
 inline constexpr std::size_t retry_records_max = 1024;
 
@@ -30,11 +32,13 @@ inline bool is_retry_record(const Sibling& sibling) {
 std::uint64_t recorded_request(const Sibling& record);
 std::size_t count_retry_records(const Object& object);
 bool has_retry_record(const Object& object, std::uint64_t request);
+/// Returns whether the request has a record with `found_nothing_flag`.
+bool has_found_nothing(const Object& object, std::uint64_t request);
 /// Returns whether a value or a touch record of the object is an attempt of the request.
 bool has_attempt(const Object& object, std::uint64_t request);
 
 /// Adds a record under a new dot. It is marked if the object has no attempt of the request.
-void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc);
+void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc, bool found_nothing = false);
 /// Marks the request's records and drops its attempts. Does nothing without a record. Returns whether anything changed.
 bool mark_replaced(Object& filled, std::uint64_t request);
 

@@ -21,6 +21,11 @@ constexpr std::uint64_t late_ms = 500;
 /// First attempts add no retry record to a key that has this many.
 constexpr std::size_t optional_records_max = 64;
 
+Error siblings_too_large() {
+  return {ErrorCode::too_many_siblings,
+          "the key's siblings are too large together: read it, and write with the context of that read"};
+}
+
 /// Returns the request id whose earlier attempts the read must look for, or 0. Any attempt of an overwrite, a
 /// touch or a delete without a context may be late, and would then apply to the values written since.
 std::uint64_t id_to_look_for(const Intent& intent, const Write& write) {
@@ -37,9 +42,7 @@ InformedWrite::InformedWrite(Requester requester, Intent intent, port::QuorumLev
       read_(write.key, r, write_id_, write.retry_age_ms.has_value()),
       write_(std::move(write)),
       ttl_ms_(ttl_ms) {
-  if (std::holds_alternative<Overwrite>(intent_) || std::holds_alternative<Deletion>(intent_) ||
-      std::holds_alternative<SavedState>(intent_))
-    read_.omit_values();
+  if (std::holds_alternative<Overwrite>(intent_) || std::holds_alternative<Deletion>(intent_)) read_.omit_values();
 }
 
 Progress InformedWrite::begin(Step& step) {
@@ -68,7 +71,7 @@ Progress InformedWrite::on_read(Read::Outcome outcome, Step& step) {
     if (const auto progress = check_attempt(**outcome, step)) return *progress;
     write_.recorded |= write_.retry_age_ms.has_value();
   }
-  return std::visit([&](auto& intent) { return decide(intent, **outcome, step); }, intent_);
+  return std::visit([&](const auto& intent) { return decide(intent, **outcome, step); }, intent_);
 }
 
 Progress InformedWrite::repeat(causal::Object& current, Step& step) {
@@ -78,6 +81,7 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
     write_.recorded = true;
     write_.base = causal::encode(current);
     write_.repeat = !is_stored_put;
+    write_.tombstone |= causal::has_found_nothing(current, write_id_);
     if (write_.repeat) {
       write_.client_request = write_id_;
       write_.value.clear();
@@ -88,12 +92,13 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
   const auto list = step.view.ring.preference_list(write_.partition);
   const bool needs_put =
       write_.sloppy && std::ranges::count_if(list, [&](NodeId node) { return step.reachable(node); }) == 1;
-  if (needs_put) return std::visit([&](auto& intent) { return decide(intent, current, step); }, intent_);
-  return join(current);
+  if (needs_put) return std::visit([&](const auto& intent) { return decide(intent, current, step); }, intent_);
+  return join(current, step);
 }
 
-Progress InformedWrite::join(const causal::Object& state) {
+Progress InformedWrite::join(const causal::Object& state, Step& step) {
   write_.value = causal::encode(state);
+  if (write_.value.size() > wire::object_bytes_max) return give_up(siblings_too_large(), step);
   stage_ = Stage::join;
   return Progress::next_stage;
 }
@@ -151,14 +156,17 @@ Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& cu
   return write_if(live_dots(current) != saved.dots, step);
 }
 
-Progress InformedWrite::decide(SavedState& saved, const causal::Object& current, Step& step) {
+Progress InformedWrite::decide(const SavedState& saved, const causal::Object& current, Step& step) {
   const auto is_replaced = [&](const causal::Sibling& sibling) {
     return current.context.covers(sibling.dot) && current.find(sibling.dot) == nullptr;
   };
-  std::erase_if(saved.state.siblings, is_replaced);
-  if (!saved.state.siblings.empty()) return join(saved.state);
-  step.out.answer(std::get<port::ClientToken>(requester_), port::PutReply{});
-  return Progress::finished;
+  if (std::ranges::all_of(saved.state.siblings, is_replaced)) {
+    step.out.answer(std::get<port::ClientToken>(requester_), port::PutReply{});
+    return Progress::finished;
+  }
+  // A replica that lags must get the replacements too, or it would be left with neither.
+  return join(std::ranges::any_of(saved.state.siblings, is_replaced) ? causal::join(current, saved.state) : saved.state,
+              step);
 }
 
 Progress InformedWrite::decide(Overwrite, const causal::Object& current, Step& step) {
@@ -203,10 +211,7 @@ Progress InformedWrite::write_if(bool changes, Step& step) {
     answer(requester_, {.siblings = 0, .context = std::move(write_.context)}, step.out);
     return Progress::finished;
   }
-  if (write_.base.size() > wire::object_bytes_max)
-    return give_up({ErrorCode::too_many_siblings,
-                    "the key's siblings are too large together: read it, and write with the context of that read"},
-                   step);
+  if (write_.base.size() > wire::object_bytes_max) return give_up(siblings_too_large(), step);
   stage_ = Stage::write;
   return Progress::next_stage;
 }

@@ -79,7 +79,7 @@ class InformedWrite {
   std::optional<Progress> check_attempt(const causal::Object& current, Step& step);
   Progress decide(Deletion, const causal::Object& current, Step& step);
   Progress decide(const SavedValue& saved, const causal::Object& current, Step& step);
-  Progress decide(SavedState& saved, const causal::Object& current, Step& step);
+  Progress decide(const SavedState& saved, const causal::Object& current, Step& step);
   Progress decide(Overwrite, const causal::Object& current, Step& step);
   Progress decide(Touch, const causal::Object& current, Step& step);
   Progress decide(Expiry, causal::Object& current, Step& step);
@@ -87,7 +87,7 @@ class InformedWrite {
   void cover(const causal::VersionVector& replaced, const Step& step);
   /// Continues with the write, or answers that there is nothing to write.
   Progress write_if(bool changes, Step& step);
-  Progress join(const causal::Object& state);
+  Progress join(const causal::Object& state, Step& step);
   Progress doubt(Step& step);
   Progress give_up(Error error, Step& step);
 

@@ -92,6 +92,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object 
   causal::PartitionState& state = slot(put.partition).state;
   const std::uint64_t request = put.sibling.request;
   const std::uint64_t hlc = put.sibling.hlc;
+  const bool found_nothing = put.repeat && put.sibling.tombstone && (put.sibling.flags & causal::touch_flag) != 0;
   replaced_.look_at(slot(put.partition).life, put.key, stored, base);
   if (request != 0 && !names_single_write(request)) {
     // Such an id may be reused on purpose: to set an expired value again, or to overwrite the value's siblings.
@@ -113,7 +114,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object 
   }
   if (needs_record(put, outcome.filled)) {
     outcome.record = state.issue(outcome.filled.context, random_);
-    causal::add_retry_record(outcome.filled, outcome.record, request, hlc);
+    causal::add_retry_record(outcome.filled, outcome.record, request, hlc, found_nothing);
   }
   outcome.repeated &= put.base.empty() && !outcome.record.actor;  // the join and the record must be stored
   if (outcome.repeated) return outcome;

@@ -82,6 +82,7 @@ TEST_CASE("retries: a retry that found nothing stops the attempt in a frozen coo
     scene.freeze_with_attempt(0);
     CHECK(scene.ask<port::PutReply>(1, scene.next_attempt()).siblings == 0);
     scene.overwrite(2, "new");
+    CHECK(scene.ask<port::PutReply>(2, scene.next_attempt()).siblings == 0);  // as the earlier retry was answered
     scene.restart({1, 2});
     scene.thaw();
     scene.check_everywhere({"new"});

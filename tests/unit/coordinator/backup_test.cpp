@@ -109,8 +109,9 @@ TEST_CASE("a kept state is joined at the replicas as it is, and done when a quor
 TEST_CASE("a restore sends no value that has been replaced, since an empty replica would keep it") {
   const auto saved = object({sibling(a1, "replaced"), sibling(b1, "lost")});
   World world;
-  restore(world, restored(key_of("k"), saved), object({}, seen({a2})));
-  CHECK(world.sent_to<wire::MergeRequest>(third).object == causal::encode(object({sibling(b1, "lost")}, seen({a1}))));
+  restore(world, restored(key_of("k"), saved), object({sibling(a2, "replacement")}));
+  CHECK(world.sent_to<wire::MergeRequest>(third).object ==
+        causal::encode(object({sibling(a2, "replacement"), sibling(b1, "lost")})));
 
   World deleted;
   restore(deleted, restored(key_of("k"), saved), object({}, seen({a2, b1})));
