@@ -58,3 +58,8 @@ foreach name, arguments : {
 }
   test(name, kvsim, args: arguments, suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
+
+# The power fails at all nodes just after an atomic write, and one of its two voters also loses the last block of its log.
+# That looks like a torn write, and the other voter had not yet saved its record of the vote.
+test('a vote survives damage to the end of the log in a blackout', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
+  args: ['--seed', '1798780000951', '--nodes', '3', '--data-model', '--lost-state', '--only', '0,1,5,6,7', '--stop-after', '13906ms'])
