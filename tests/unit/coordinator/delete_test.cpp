@@ -48,6 +48,16 @@ TEST_CASE("where nothing lives a delete writes nothing") {
   }
 }
 
+TEST_CASE("a delete is written if one replica still has the value that another has deleted") {
+  World world;
+  erase(world, "k");
+  world.storage_answers(got(object({}, alive.context)));
+  world.reply(second, digest(world.sent_to<wire::ReadRequest>(second), alive));
+  world.reply(second, full(world.sent_to<wire::ReadRequest>(second), alive));
+  CHECK(world.answers.empty());
+  CHECK(world.stored_first<storage::Put>().sibling.tombstone);
+}
+
 TEST_CASE("a delete with a context writes at once") {
   World world;
   const auto context = causal::seal_context(secret, key_of("k").token, seen({a1}));
