@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "ring/next_assignment.hpp"
 #include "sim/rings.hpp"
@@ -104,7 +105,11 @@ void Settling::start_whoever_should_run(const ring::Ring& ring) {
     Host& machine = world_.host(host);
     if (!world_.in_service(host) || machine.up()) continue;
     const bool has_left = machine.halted() && !machine.halted()->failed && !ring.find(machine.id());
-    if (!has_left) machine.start();
+    if (has_left && aborted_successors_.erase(host) > 0)
+      machine.disk().wipe();  // so that it asks for its former place again
+    else if (has_left)
+      continue;
+    machine.start();
   }
 }
 
@@ -220,6 +225,15 @@ bool Settling::remove_lost_by_force() {
 }
 
 void Settling::abort() {
+  const auto is_emptied = [this](const ring::Member& member) {
+    return member.standing == ring::Standing::leaving &&
+           std::ranges::none_of(std::views::iota(HostIndex{0}, world_.hosts()),
+                                [&](HostIndex host) { return world_.host(host).id() == member.id; });
+  };
+  for (HostIndex host = 0; host < world_.hosts() && std::ranges::any_of(newest_->members(), is_emptied); ++host)
+    if (const auto* member = newest_->find(world_.host(host).id());
+        member && member->standing == ring::Standing::joining)
+      aborted_successors_.insert(host);
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     if (world_.host(host).ready()) {
       world_.ask(host, port::ChangeRequest{.kind = port::ChangeRequest::Kind::abort, .nodes = {}, .timeout = {}});

@@ -45,6 +45,8 @@ class Settling {
   Instant moved_;            ///< when the ring did
   std::uint64_t fetched_{};  ///< bytes, by the newcomers of one change
   std::optional<Instant> resting_since_;
+  std::set<HostIndex>
+      aborted_successors_;  ///< they were taking over from an emptied member when the change was aborted
 };
 
 }  // namespace starling::sim
