@@ -46,6 +46,12 @@ test('a forced removal ends a takeover that was lost', kvsim, suite: ['scenarios
   args: ['--seed', '1798740001238', '--data-model', '--collections', '--only', '2,3,4,20,22,23,24,27,28,29,34', '--stop-after', '79687ms'])
 
 foreach name, arguments : {
+  # A takeover waits for a second emptied member, and the abort that frees that one ends the takeover too.
+  'an aborted takeover is started again': ['--seed', '1798790000714', '--ring-changes', 'never', '--backups', '--data-model',
+    '--lost-state', '--maintenance', '--only', 'none', '--stop-after', '14218ms'],
+  # An undeclared rollback behind a network partition splits the ring, and the ring that stays lacks a user's removal.
+  'two rings can lose the removal of a user': ['--seed', '1798790001771', '--nodes', '3', '--data-model', '--lost-state',
+    '--only', '0,2,3', '--stop-after', '9052ms'],
   # A node is started on a full disk from a copy of its wiped directory, in the same instant in which it is killed.
   'an empty directory on a full disk is no unexplained exit': ['--seed', '1798770002006', '--nodes', '3', '--data-model', '--lost-state',
     '--only', '3,4,6,7', '--stop-after', '7968ms'],
