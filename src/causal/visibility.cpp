@@ -145,6 +145,16 @@ Bytes renamed_targets(const Sibling& touch, const std::map<Dot, Dot>& dots) {
   return std::move(out).take();
 }
 
+bool limits_a_value(const Object& object, const Sibling& touch) {
+  Object without = object;
+  std::erase_if(without.siblings, [&](const Sibling& sibling) { return sibling.dot == touch.dot; });
+  return std::ranges::any_of(without.siblings, [&](const Sibling& value) {
+    if (!is_value(value)) return false;
+    const std::uint64_t deadline = deadline_of(object, value);
+    return later_deadline(deadline, deadline_of(without, value)) != deadline;
+  });
+}
+
 void remove_obsolete_touches(Object& filled, Dot newest) {
   const Sibling* written = filled.find(newest);
   const auto needs_old_touch = [&](Dot target) {

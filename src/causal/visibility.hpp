@@ -50,6 +50,8 @@ bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket);
 Bytes touch_targets(const Object& object, std::uint64_t now);
 /// Returns the content of a touch record with each dot replaced by its entry in `dots`. Other dots are left out.
 Bytes renamed_targets(const Sibling& touch, const std::map<Dot, Dot>& dots);
+/// Returns whether some value would live longer without this touch record of the object.
+bool limits_a_value(const Object& object, const Sibling& touch);
 /// Removes the touch records whose values are all gone, or touched again by the sibling `newest`.
 void remove_obsolete_touches(Object& filled, Dot newest = {});
 

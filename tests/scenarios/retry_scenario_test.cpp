@@ -43,6 +43,17 @@ TEST_CASE("retries: a stranded attempt goes after its partition has moved") {
   scene.check_everywhere({});
 }
 
+TEST_CASE("retries: a stranded touch whose retry finds nothing does not make an expired value permanent") {
+  RetryScene scene;
+  scene.begin(Retried::touch, 1000);
+  scene.touch(2, 500);
+  scene.world.run_for(100ms);
+  scene.strand(0);
+  CHECK(scene.ask<port::PutReply>(1, scene.next_attempt()).siblings == 0);
+  scene.heal();
+  scene.check_everywhere({});
+}
+
 TEST_CASE("retries: a stranded touch does not undo a later one") {
   RetryScene scene;
   scene.begin(Retried::touch, 0);
