@@ -69,3 +69,7 @@ endforeach
 # That looks like a torn write, and the other voter had not yet saved its record of the vote.
 test('a vote survives damage to the end of the log in a blackout', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
   args: ['--seed', '1798780000951', '--nodes', '3', '--data-model', '--lost-state', '--only', '0,1,5,6,7', '--stop-after', '13906ms'])
+
+# A takeover and a lower replica count run as one series of changes, which then does not wait for a recovering replica.
+test('a list shrinks to two only when both replicas serve', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
+  args: ['--seed', '1798790005738', '--ring-changes', 'always', '--data-model', '--maintenance', '--only', 'none', '--stop-after', '18017ms'])
