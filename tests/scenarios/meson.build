@@ -65,11 +65,26 @@ foreach name, arguments : {
   test(name, kvsim, args: arguments, suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
-# The power fails at all nodes just after an atomic write, and one of its two voters also loses the last block of its log.
-# That looks like a torn write, and the other voter had not yet saved its record of the vote.
-test('a vote survives damage to the end of the log in a blackout', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
-  args: ['--seed', '1798780000951', '--nodes', '3', '--data-model', '--lost-state', '--only', '0,1,5,6,7', '--stop-after', '13906ms'])
-
-# A takeover and a lower replica count run as one series of changes, which then does not wait for a recovering replica.
-test('a list shrinks to two only when both replicas serve', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
-  args: ['--seed', '1798790005738', '--ring-changes', 'always', '--data-model', '--maintenance', '--only', 'none', '--stop-after', '18017ms'])
+# Seeds that break a rule.
+lost_state = ['--nodes', '3', '--data-model', '--lost-state']
+foreach name, arguments : {
+  # The power fails at all nodes just after an atomic write, and one of its two voters also loses the last block of its log.
+  # That looks like a torn write, and the other voter had not yet saved its record of the vote.
+  'a vote survives damage to the end of the log in a blackout': ['--seed', '1798780000951', lost_state, '--only', '0,1,5,6,7',
+    '--stop-after', '13906ms'],
+  # A takeover and a lower replica count run as one series of changes, which then does not wait for a recovering replica.
+  'a list shrinks to two only when both replicas serve': ['--seed', '1798790005738', '--ring-changes', 'always', '--data-model',
+    '--maintenance', '--only', 'none', '--stop-after', '18017ms'],
+  # A write waits for a replica with a stalled disk, beside clones and several replica counts.
+  'a write does not wait for a stalled disk': ['--seed', '1798790008246', lost_state],
+  # The clock of one node in five jumps back by a year, and the retry of an atomic write ends in doubt.
+  'one wrong clock puts no retry in doubt': ['--seed', '1798790008734', '--collections', '--replicas', '5', '--only', '0',
+    '--stop-after', '5209ms'],
+  # A node that is rolled back while it is cut off refuses contexts that the cluster has issued.
+  'a rolled-back node accepts the contexts of the cluster': ['--seed', '1798790009180', lost_state, '--only', '1,2,5,11',
+    '--stop-after', '16776ms'],
+  # After two rollbacks, a wipe and a replacement, a replica has to defend a row.
+  'no replica claims to have replaced a live row': ['--seed', '1798790009750', lost_state, '--only', '1,2,3,4,5,6,8,9,10,12,13'],
+}
+  test(name, kvsim, args: arguments, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+endforeach
