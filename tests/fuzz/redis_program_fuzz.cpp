@@ -29,6 +29,11 @@ void try_program(BytesView program) {
   if (!output || !units) return;
   const redis::Items replies = redis::decode_items(output->replies).value();
 
+  // All commands of a refused transaction have its refusal as their reply, although some would succeed alone.
+  const auto is_first_reply = [&](BytesView reply) { return reply == replies.front(); };
+  if (output->refused && units->front().size() > 1 && std::ranges::all_of(replies, is_first_reply))
+    return ensure(!output->changed, "a refused transaction changed the key");
+
   redis::TestKey apart = small_key();
   auto reply = replies.begin();
   for (const std::vector<redis::Words>& commands : *units) {
