@@ -23,8 +23,6 @@ class LostVotes {
 
   /// Returns the atomic keys that may have lost votes, and since when.
   const std::map<std::size_t, Instant>& atomic_keys() const { return atomic_keys_; }
-  /// Returns when the first copy was made that may have gone unnoticed. Rings chosen earlier cannot be lost.
-  std::optional<Instant> copied() const { return copied_; }
   /// Returns when the ring split, if no node could have prevented that and the nodes have reported it.
   std::optional<Instant> excused_split() const;
 
@@ -34,7 +32,7 @@ class LostVotes {
   const MoveWatch& moves_;
   HostIndex forgetful_;
   std::map<std::size_t, Instant> atomic_keys_;
-  std::optional<Instant> copied_;
+  bool may_be_lost_{};
   std::optional<Instant> split_;
   bool split_unwitnessed_{};
 };

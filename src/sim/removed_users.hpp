@@ -19,8 +19,6 @@ class RemovedUsers {
 
   /// Lets a user, whose token is its name, try until `until`. The ring of `epoch` lacks it.
   void add(std::string name, Epoch epoch, Instant until);
-  /// Returns whether a removal was acknowledged at this time or later.
-  bool any_since(Instant since) const { return !removed_.empty() && removed_.back().at >= since; }
   /// Reports any change of theirs in a policy.
   void inspect(const ring::Policy& policy);
 

@@ -306,8 +306,6 @@ class Trial {
       std::erase_if(of_disks, [](const Violation& one) { return one.rule == "one ring"; });
       if (admins_.first_miss().value_or(end_.at) >= *split)  // users are part of the ring
         std::erase_if(of_clients, [](const Violation& one) { return one.rule == "users kept"; });
-      if (admins_.removed().any_since(*lost_votes_.copied()))  // the ring that stays may lack that removal
-        std::erase_if(of_clients, [](const auto& one) { return one.rule == "users gone" || one.rule == "revocation"; });
       drop_since(*split, plain, [this](OpId id) { return history_.ops[id].ended; });
       drop_since(*split, of_clients, [this](OpId id) { return history_.ops[id].ended; });
       drop_since(*split, atomic, [this](OpId id) { return atomics_.history()[id].ended(); });

@@ -26,7 +26,6 @@ class UserAdmins {
   void verify(Duration within);
   /// Returns when a node first denied that an added user exists.
   std::optional<Instant> first_miss() const { return first_miss_; }
-  const RemovedUsers& removed() const { return removed_; }
 
  private:
   /// What the answers so far say about one user.

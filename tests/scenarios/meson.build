@@ -49,9 +49,6 @@ foreach name, arguments : {
   # A takeover waits for a second emptied member, and the abort that frees that one ends the takeover too.
   'an aborted takeover is started again': ['--seed', '1798790000714', '--ring-changes', 'never', '--backups', '--data-model',
     '--lost-state', '--maintenance', '--only', 'none', '--stop-after', '14218ms'],
-  # An undeclared rollback behind a network partition splits the ring, and the ring that stays lacks a user's removal.
-  'two rings can lose the removal of a user': ['--seed', '1798790001771', '--nodes', '3', '--data-model', '--lost-state',
-    '--only', '0,2,3', '--stop-after', '9052ms'],
   # A node is started on a full disk from a copy of its wiped directory, in the same instant in which it is killed.
   'an empty directory on a full disk is no unexplained exit': ['--seed', '1798770002006', '--nodes', '3', '--data-model', '--lost-state',
     '--only', '3,4,6,7', '--stop-after', '7968ms'],
@@ -72,6 +69,8 @@ foreach name, arguments : {
   # That looks like a torn write, and the other voter had not yet saved its record of the vote.
   'a vote survives damage to the end of the log in a blackout': ['--seed', '1798780000951', lost_state, '--only', '0,1,5,6,7',
     '--stop-after', '13906ms'],
+  # An undeclared rollback behind a network partition splits the ring, and the ring that stays lacks a user's removal.
+  'two rings keep the removal of a user': ['--seed', '1798790001771', lost_state, '--only', '0,2,3', '--stop-after', '9052ms'],
   # A takeover and a lower replica count run as one series of changes, which then does not wait for a recovering replica.
   'a list shrinks to two only when both replicas serve': ['--seed', '1798790005738', '--ring-changes', 'always', '--data-model',
     '--maintenance', '--only', 'none', '--stop-after', '18017ms'],
