@@ -25,6 +25,7 @@ std::uint64_t bytes_of(const wire::PullReply& page) {
 
 void Pull::begin(Share share, std::optional<causal::Seen> theirs, port::Step& step) {
   share_ = share;
+  version_ = step.view.ring.version(share.second);
   wanted_ = std::move(theirs);
   promised_.reset();
   after_ = {};
@@ -55,7 +56,7 @@ void Pull::ask(Pace& pace, port::Step& step) {
   deadline_ = step.view.now + manner_.patience;
   request_ = step.next_request();
   step.out.send(share_.first, wire::PullRequest{.request = request_,
-                                                .epoch = step.view.ring.version(share_.second),
+                                                .epoch = version_,
                                                 .partition = share_.second,
                                                 .seen = ours_,
                                                 .after = after_.bytes,
@@ -74,7 +75,7 @@ std::uint32_t Pull::next_page_bytes(const port::Step& step) {
 
 Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, port::Step& step) {
   if (stage_ != Stage::asked || from != share_.first || reply.request != request_) return Progress::not_mine;
-  if (reply.error) return fail();
+  if (reply.error || step.view.ring.version(share_.second) != version_) return fail();
   if (manner_.purpose == Purpose::barrier && !wanted_) {
     auto theirs = causal::decode_seen(reply.seen);
     if (!theirs) return fail();

@@ -71,6 +71,8 @@ class Pull {
   Progress fail();
 
   Share share_;
+  /// Of the partition. Under a later one this node may have dropped its rows, so that `ours_` claims too much.
+  Epoch version_;
   Stage stage_{Stage::idle};
   Manner manner_;
   std::optional<causal::Seen> wanted_;
