@@ -40,11 +40,15 @@ std::uint64_t version_min(const port::View& view) {
   return view.reincarnated || !view.ring.lineages().empty() ? initial_version(0, view.time) : 0;
 }
 
+bool clocks_differ(const ClusterTime& time) {
+  return time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max;
+}
+
 Result<> check_time(const Register& state, bool sets_deadline, const ClusterTime& time) {
   if (!time.latest && (sets_deadline || (state.value && state.expires != 0)))
     return fail(ErrorCode::not_ready, unknown_time().message);
-  if (sets_deadline && time.latest->unix_ms > time.earliest.unix_ms + clock_spread_ms_max)
-    return fail(ErrorCode::unavailable, clocks_differ_message);
+  if (sets_deadline && clocks_differ(time))
+    return fail(ErrorCode::unavailable, std::string("no time to live can be set while ") + clocks_differ_message);
   return {};
 }
 
@@ -60,6 +64,8 @@ Result<> check_unapplied(const Register& state, const Job& job, const Promises& 
   const std::uint64_t remembered_ms = std::min(
       view.time.ago(list.forgotten_ms), std::max(view.time.ago(state.receipts.since_ms), promises.remembered_ms()));
   if (operation.retry_age_ms.value_or(0) + (view.now - job.arrived) / 1ms < remembered_ms) return {};
+  if (clocks_differ(view.time))
+    return fail(ErrorCode::in_doubt, std::string("its first attempt cannot be dated while ") + clocks_differ_message);
   return fail(ErrorCode::in_doubt, forgotten_retry_message);
 }
 

@@ -12,8 +12,7 @@ namespace starling::atomic {
 
 inline constexpr const char* forgotten_retry_message =
     "the replicas do not remember writes as old as its first attempt";
-inline constexpr const char* clocks_differ_message =
-    "no time to live can be set while the members' clocks differ by over a minute: see 'kvcli status'";
+inline constexpr const char* clocks_differ_message = "the members' clocks differ by over a minute: see 'kvcli status'";
 
 enum class Purpose : std::uint8_t {
   client,
