@@ -17,6 +17,8 @@ namespace {
 
 /// Reports go to so many of those who would carry the change on, and to those that ask.
 constexpr std::size_t audience = 3;
+/// Impaired members report once a second. Until then a new member would take them for healthy.
+constexpr Duration health_reports_time = 1500ms;
 
 bool says_the_same(const wire::ChangeReport& a, const wire::ChangeReport& b) {
   wire::ChangeReport as_a = b;
@@ -72,6 +74,7 @@ std::unexpected<Error> too_late(bool proposed) {
 
 void Conductor::on_ring(const Situation& now, port::Outbox& out) {
   const ring::Ring& ring = now.view.ring;
+  if (!ring_) member_since_ = now.view.now;
   if (!ring_ || !ring::same_placement(*ring_, ring)) {
     placed_at_ = ring.epoch();
     since_ = now.view.now;
@@ -198,7 +201,7 @@ std::optional<ring::Ring> Conductor::beginning(const Situation& now) {
     auto begun = begin(now.view.ring, intent, away(now.view));
     return begun && may_begin(*begun, now) ? std::optional(*std::move(begun)) : std::nullopt;
   }
-  if (!unbalanced_) return std::nullopt;
+  if (!unbalanced_ || now.view.now < member_since_ + health_reports_time) return std::nullopt;
   const auto& [without, begun, waits_for] = balancing(now);
   if (begun) return our_turn(now) && may_begin(*begun, now) ? begun : std::nullopt;
   ready_since_.reset();

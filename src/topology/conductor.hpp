@@ -128,6 +128,7 @@ class Conductor {
   ChangeTickets tickets_{ChangeTickets::Owner::conductor};
   std::optional<ring::Ring> ring_;  ///< the one before the present one, while on_ring() looks at it; then that
   Epoch placed_at_;                 ///< of the first ring seen here that differs from this one only in its policy
+  Instant member_since_;  ///< in this process
   Instant since_;
   bool unbalanced_{};
   Balancing balancing_;                  ///< as planned last, for this ring
