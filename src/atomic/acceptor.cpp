@@ -168,6 +168,7 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   wire::AtomicPromise message{
       .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
 
+  message.after_crash = sync_.may_lack_votes(step.view.now);
   // The next proposal drops the retiring receipts, also if this row is only a copy.
   if (retired_.in_use() && prepare.round != 0 && message.settled)
     retired_.add(retiring_receipts(top_of(row.object).value_or(Register{})), step.view.now);

@@ -105,6 +105,7 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
   if (auto added = round.promises.add(promise, round.tally.bit(from)); !added)
     return on_refusal(*instance, from, added.error(), 0, step);
   round.tally.vote(from, true);
+  round.awaits_all |= promise.after_crash;
   const bool may_write =
       std::ranges::any_of(instance->batch, is_write, &Job::operation) || only_prepares(instance->batch);
   if (from == step.self && round.ballot.round == 0 && may_write) return on_own_row(*instance, step);
@@ -141,6 +142,9 @@ void Proposer::on_rows_lost() {
 void Proposer::advance(Instance& instance, Step& step) {
   const Round& round = instance.round;
   const bool preparing = instance.phase == Phase::prepare;
+  if (preparing && round.awaits_all && round.tally.won() && !round.tally.all_answered() &&
+      step.view.now < instance.since + short_timeout)
+    return send_prepares(instance, true, step);
   if (round.tally.won()) return preparing ? on_promised(instance, step) : on_chosen(instance, step);
   if (round.outbid && (preparing || round.tally.lost())) return retry(instance, step);
   if (round.tally.lost()) {
@@ -148,7 +152,7 @@ void Proposer::advance(Instance& instance, Step& step) {
                             "an atomic key needs a majority of its replicas, and too few are reachable"};
     return give_up(instance, round.refusal.value_or(unreachable), step);
   }
-  if (preparing) send_prepares(instance, false, step);
+  if (preparing) send_prepares(instance, round.awaits_all, step);
 }
 
 void Proposer::on_promised(Instance& instance, Step& step) {

@@ -63,6 +63,7 @@ class Proposer {
     causal::Dot dot{};
     std::optional<Error> refusal{};
     bool outbid{};
+    bool awaits_all{};  ///< a promise has come from a replica that may lack votes
   };
   /// The work on one key.
   struct Instance {

@@ -116,6 +116,9 @@ void Proposer::poll(Step& step) {
       if (now >= instance.timeout) finish(instance, step);
     } else if (now >= instance.timeout || instance.round.ballot.epoch != step.version_of(instance.key)) {
       retry(instance, step);
+    } else if (instance.phase == Phase::prepare && now >= instance.since + short_timeout &&
+               std::exchange(instance.round.awaits_all, false)) {
+      advance(instance, step);
     } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay) {
       for (const NodeId node : tally.voters())
         if (node != step.self && tally.awaits(node) && !tally.awaits(slow_peer_)) slow_peer_ = node;

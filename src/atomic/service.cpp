@@ -24,7 +24,7 @@ struct Service::Roles {
         ceiling(boot.record(Ceiling::record_name)),
         retired(boot.records, now),
         sync(ceiling, boot.record(storage::witnessed_votes_record), !boot.damage.empty() || !boot.lost.empty(),
-             recovering),
+             boot.unclean_stop, recovering),
         proposer(ceiling, acceptor, sync, retired, clock, Random(boot.nonce)),
         router(Random(~boot.nonce)) {}
 

@@ -19,9 +19,10 @@ constexpr std::uint8_t witnessed_format = 1;
 
 }  // namespace
 
-Sync::Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, const std::set<PartitionId>& recovering)
+Sync::Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, bool crashed, const std::set<PartitionId>& recovering)
     : ceiling_(ceiling),
       damaged_(damaged),
+      crashed_(crashed),
       recovering_(recovering),
       floor_(planted(Bug::ceiling_forgotten) ? 0 : ceiling.durable()) {
   ByteReader in(witnessed);

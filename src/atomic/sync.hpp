@@ -16,8 +16,8 @@ namespace starling::atomic {
 class Sync {
  public:
   /// `damaged`: the stored ceiling may be too low. `recovering`: the partitions that may lack rows; kept by reference.
-  /// `witnessed`: the record of save_witnessed().
-  Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, const std::set<PartitionId>& recovering);
+  /// `witnessed`: the record of save_witnessed(). `crashed`: the last process did not stop cleanly.
+  Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, bool crashed, const std::set<PartitionId>& recovering);
 
   /// Reports that the node has confirmed its actors.
   void on_ready() { ready_ = true; }
@@ -38,6 +38,10 @@ class Sync {
   bool has_lost_data() const { return damaged_ || !recovering_.empty(); }
   /// Fails with `not_ready` while the node must not vote on the partition's keys.
   Result<> may_vote(PartitionId partition, const port::View& view) const;
+  /// Returns whether this node may lack a vote without knowing it. Damage to the end of the log looks like a torn
+  /// write, and in a blackout the other voter has not saved its record either. Until anti-entropy has run, proposers
+  /// therefore also wait for the replicas that they do not need.
+  bool may_lack_votes(Instant now) const { return crashed_ && first_poll_ && now < *first_poll_ + 30s; }
   /// Returns the highest round that this node may have promised before its start.
   std::uint64_t floor() const { return floor_; }
   /// Returns how many other replicas of the partition floor() accounts for.
@@ -54,6 +58,7 @@ class Sync {
 
   Ceiling& ceiling_;
   bool damaged_;
+  bool crashed_;
   const std::set<PartitionId>& recovering_;
   std::uint64_t floor_;
   bool ready_{};

@@ -37,6 +37,7 @@ std::string_view name_of(ErrorCode code);
 struct Error {
   ErrorCode code{};
   std::string message;
+  std::uint32_t retry_after_ms{};  ///< of `overloaded`: how long to wait, or 0 if unknown. Not sent between nodes
   friend bool operator==(const Error&, const Error&) = default;
 };
 

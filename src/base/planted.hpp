@@ -173,6 +173,14 @@ enum class Bug : std::uint8_t {
 
   // links
   silent_link_kept,
+
+  // flow control
+  disk_not_limited,
+  link_not_limited,
+  loop_not_limited,
+  late_request_kept,
+  page_asked_twice,
+  hung_replica_awaited,
 };
 
 #ifdef STARLING_PLANTED_BUGS

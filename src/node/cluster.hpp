@@ -32,6 +32,7 @@
 #include "topology/epoch_watch.hpp"
 #include "topology/joiners.hpp"
 #include "topology/new_lineage.hpp"
+#include "topology/revoked_tokens.hpp"
 #include "topology/ring_book.hpp"
 #include "topology/secret_rollover.hpp"
 #include "topology/voter_watch.hpp"
@@ -102,6 +103,7 @@ struct Cluster {
   topology::Joiners joiners;
   topology::Conductor conductor;
   topology::NewLineage new_lineage;
+  topology::RevokedTokens revoked{boot.record(topology::RevokedTokens::record_name)};
   RingChanges changes;
   ChangeRequests change_requests;
   topology::EpochWatch epochs{boot.node};

@@ -164,12 +164,14 @@ struct ClusterMessages : CommonMessages {
     cluster.clock.on_message(from, message, cluster.view(now));
     cluster.policy_age.on_reply(cluster, from, message, now);
   }
+  void operator()(wire::FlowMark&&) {}
+  void operator()(wire::FlowAck&&) {}
   void operator()(wire::BackupReport&& message) { cluster.last_backup.adopt(message, out); }
   void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
 
   void operator()(wire::LineageAsk&& message) {
     cluster.new_lineage.on_message(from, message, cluster.view(now), out, cluster.voters.obstacles(now),
-                                   cluster.votes.incarnation());
+                                   cluster.votes.incarnation(), cluster.revoked.ids());
   }
   void operator()(wire::LineageReply&& message) { cluster.new_lineage.on_message(from, message); }
 

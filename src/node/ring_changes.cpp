@@ -24,16 +24,18 @@ void conduct(Cluster& cluster, Instant now, Call call) {
   call(situation_of(cluster, view));
 }
 
-/// Marks the partitions that `next` reads from this node, although this directory has not fetched them: it is a snapshot
-/// from before their transfer.
+/// Marks the partitions that `next` reads from this node, although this directory has not fetched them: it is a
+/// snapshot from before their transfer.
 void recover_missed_transfers(Cluster& cluster, const ring::Ring& before, const ring::Ring& next, port::Outbox& out) {
   const NodeId self = cluster.boot.node;
   std::vector<PartitionId> missed = next.partitions_of(self);
   std::erase_if(missed, [&](PartitionId one) {
-    const bool fetched = before.owns(self, one) && (cluster.votes.admitted() || !cluster.transfer.arrivals().misses(one));
+    const bool fetched =
+        before.owns(self, one) && (cluster.votes.admitted() || !cluster.transfer.arrivals().misses(one));
     return fetched || std::ranges::count(next.preference_list(one), self) == 0;
   });
-  if (!is_new_lineage(before, next)) cluster.recovering.add(missed, "has forgotten a ring change", cluster.tickets, out);
+  if (!is_new_lineage(before, next))
+    cluster.recovering.add(missed, "has forgotten a ring change", cluster.tickets, out);
 }
 
 /// Tells the modules that move or serve partitions. A new policy alone must not restart their work.
@@ -161,6 +163,8 @@ void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now,
   if (!ring::same_placement(before, ring)) adopt_placement(cluster, before, now, out);
   cluster.atomic.on_ring(cluster.view(now), out);
   cluster.new_lineage.on_ring(before, ring);
+  if (cluster.revoked.on_policy(before.policy(), ring.policy()))
+    out.store(cluster.tickets.next(), storage::SaveRecord{cluster.revoked.record_name, cluster.revoked.record()});
   cluster.joiners.on_ring(ring, cluster.record, contacts_of_members(cluster), out);
   conduct(cluster, now, [&](const auto& situation) { cluster.conductor.on_ring(situation, out); });
   if (decided_here_ == ring.epoch()) announce(cluster, before, out);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
+#include "topology/revoked_tokens.hpp"
 
 namespace starling::node {
 
@@ -12,11 +13,7 @@ namespace {
 constexpr const char* token_uses_record = "token_uses";
 constexpr std::uint64_t unsaved_ms_max = 60'000;
 
-std::uint64_t token_id(const TokenHash& token) {
-  std::uint64_t id = 0;
-  for (std::size_t i = 0; i < sizeof id; ++i) id = id << 8 | token[i];
-  return id;
-}
+using topology::token_id;
 
 }  // namespace
 

@@ -42,6 +42,11 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::atomic_proposed: return "atomic_proposed";
     case NoticeKind::atomic_outbid: return "atomic_outbid";
     case NoticeKind::atomic_swept: return "atomic_swept";
+    case NoticeKind::write_hedged: return "write_hedged";
+    case NoticeKind::shed_for_disk: return "shed_for_disk";
+    case NoticeKind::shed_for_cpu: return "shed_for_cpu";
+    case NoticeKind::shed_for_link: return "shed_for_link";
+    case NoticeKind::shed_for_replica: return "shed_for_replica";
     case NoticeKind::read_left_zone: return "read_left_zone";
     case NoticeKind::actor_doubted: return "actor_doubted";
     case NoticeKind::message_malformed: return "message_malformed";

@@ -51,6 +51,11 @@ enum class NoticeKind : std::uint8_t {
   atomic_proposed,
   atomic_outbid,
   atomic_swept,
+  write_hedged,
+  shed_for_disk,  ///< these four count the requests that were refused for lack of that resource
+  shed_for_cpu,
+  shed_for_link,
+  shed_for_replica,
   read_left_zone,  ///< a replica in another zone was asked for more than a digest
   // replica
   actor_doubted,

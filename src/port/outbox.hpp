@@ -11,10 +11,13 @@ namespace starling::port {
 
 /// To a member by its id, over its stream. The driver knows the address from Introduce, or has
 /// a connection which that member opened. A message that cannot be sent is dropped, and
-/// PeerDisconnected told. Messages to one node stay in order.
+/// PeerDisconnected told. Messages to one node stay in order, except that large replies and
+/// background data may wait for the link (flow/control.hpp).
 struct SendMessage {
   NodeId to;
   wire::Message message;
+  /// Of a large reply to a read: when its reader stops waiting. If the link cannot carry it by then, a refusal is sent.
+  Instant deadline{};
 };
 /// To any node that listens at an address (a seed, a founding member whose id is not known yet).
 struct SendToAddress {

@@ -10,6 +10,10 @@
 #include "ring/ring.hpp"
 #include "wire/version.hpp"
 
+namespace starling::flow {
+class Control;
+}
+
 namespace starling::port {
 
 /// What a room that sends requests needs to know of the others: whether it is worth asking.
@@ -52,6 +56,7 @@ struct View {
   ClusterTime time{};
   bool admitted{true};  ///< this node may vote: the ring has its incarnation
   bool reincarnated{};  ///< it has lost state at some time
+  flow::Control* flow{};  ///< null: nothing is limited
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

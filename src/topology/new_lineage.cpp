@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "ring/lineage.hpp"
+#include "topology/revoked_tokens.hpp"
 
 namespace starling::topology {
 
@@ -114,11 +115,13 @@ void NewLineage::ask(Instant now, port::Outbox& out) {
 /// An older ring than ours, or one that we have missed, is not what we answer about: either side then learns of
 /// the newer one.
 void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port::View& view, port::Outbox& out,
-                            const Obstacles& obstacles, std::uint64_t incarnation) const {
-  const auto reply = [&](std::string refusal) {
-    out.send(from, wire::LineageReply{ask.request, std::move(refusal), incarnation});
-  };
+                            const Obstacles& obstacles, std::uint64_t incarnation,
+                            const std::vector<std::uint64_t>& revoked) const {
   const bool yields = obstacles.conflicts.contains(from);
+  const auto reply = [&](std::string refusal) {
+    out.send(from, wire::LineageReply{ask.request, std::move(refusal), incarnation,
+                                      yields ? revoked : std::vector<std::uint64_t>()});
+  };
   if (!yields && ask.base > view.ring.epoch()) return out.send(from, wire::RingFetch{});
   if (!yields && ask.base < view.ring.epoch()) {
     out.send(from, wire::RingIs{encode(view.ring)});
@@ -137,6 +140,7 @@ void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port
 void NewLineage::on_message(NodeId from, const wire::LineageReply& reply) {
   if (!attempt_ || attempt_->decided || reply.request != attempt_->request) return;
   attempt_->incarnations[from] = reply.incarnation;
+  attempt_->revoked.insert(attempt_->revoked.end(), reply.revoked.begin(), reply.revoked.end());
   if (reply.refusal.empty())
     attempt_->silent.erase(from);
   else if (attempt_->silent.contains(from))
@@ -148,6 +152,7 @@ std::optional<ring::Ring> NewLineage::take_decided() {
   attempt_->decided = true;
   ring::RingParts parts = attempt_->ring.parts();
   for (ring::Member& member : parts.members) member.incarnation = attempt_->incarnations.at(member.id);
+  revoke(parts.policy, attempt_->revoked);
   attempt_->ring = ring::Ring::make(std::move(parts)).value();
   return attempt_->ring;
 }

@@ -43,7 +43,8 @@ class NewLineage {
              port::Outbox& out, const Obstacles& obstacles = {}, std::uint64_t incarnation = 0);
 
   void on_message(NodeId from, const wire::LineageAsk& ask, const port::View& view, port::Outbox& out,
-                  const Obstacles& obstacles = {}, std::uint64_t incarnation = 0) const;
+                  const Obstacles& obstacles = {}, std::uint64_t incarnation = 0,
+                  const std::vector<std::uint64_t>& revoked = {}) const;
   void on_message(NodeId from, const wire::LineageReply& reply);
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   /// The node goes by another ring, perhaps ours.
@@ -68,6 +69,7 @@ class NewLineage {
     Instant deadline;
     std::map<NodeId, std::uint64_t> incarnations;  ///< of those who have agreed
     bool decided{};
+    std::vector<std::uint64_t> revoked{};  ///< the tokens that a conflicting ring has revoked
   };
 
   void ask(Instant now, port::Outbox& out);

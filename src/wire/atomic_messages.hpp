@@ -14,11 +14,12 @@
 /// partition.
 namespace starling::wire {
 
-/// The outcome of an applied write that has left a register of format 1 (atomic/retired_receipts.hpp).
+/// The outcome of an applied write that has left its register (atomic/retired_receipts.hpp).
 struct AtomicReceipt {
   std::uint64_t fingerprint{};  ///< of the request id, the key and the operation
   std::uint64_t version{};
   std::int64_t counter{};  ///< after an add
+  Bytes reply{};           ///< of a program; replaces `counter`
   friend bool operator==(const AtomicReceipt&, const AtomicReceipt&) = default;
 };
 
@@ -58,6 +59,7 @@ struct AtomicPromise {
   bool verified{};                        ///< as in storage::GetAnswer
   std::vector<AtomicReceipt> receipts{};  ///< those with the requested fingerprints
   std::uint64_t remembered_ms{};          ///< the sender has lost no receipt that is younger
+  bool after_crash{};                     ///< the sender's log may have lost its last votes (atomic/sync.hpp)
   friend bool operator==(const AtomicPromise&, const AtomicPromise&) = default;
 };
 

@@ -61,13 +61,14 @@ constexpr std::uint32_t count_fields(const std::tuple<Field...>& fields, Version
 
 constexpr MessageKind kind(Type<ReadRequest>) { return {0, "read_request"}; }
 auto fields(Of<ReadRequest> auto& m) {
-  return list(m.request, m.epoch, m.partition, m.key, m.full, m.ttl, since(4, m.write_id));
+  return list(m.request, m.epoch, m.partition, m.key, m.full, m.ttl, since(4, m.write_id), since(6, m.outline));
 }
 auto fields(Of<storage::UnreceivedActor> auto& m) { return std::tie(m.actor, m.age_ms); }
 constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
 auto fields(Of<ReadReply> auto& m) {
   return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced),
-              since(5, m.remembered_ms), since(5, m.reaped_ms), since(5, m.received_ms), since(6, m.unreceived));
+              since(5, m.remembered_ms), since(5, m.reaped_ms), since(5, m.received_ms), since(6, m.unreceived),
+              since(6, m.is_outline));
 }
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {
@@ -106,6 +107,11 @@ auto fields(Of<ScanReply> auto& m) {
 }
 constexpr MessageKind kind(Type<ItemsChanged>) { return {67, "items_changed", 5}; }
 auto fields(Of<ItemsChanged> auto& m) { return std::tie(m.collection); }
+
+constexpr MessageKind kind(Type<FlowMark>) { return {68, "flow_mark", 6}; }
+auto fields(Of<FlowMark> auto& m) { return std::tie(m.number); }
+constexpr MessageKind kind(Type<FlowAck>) { return {69, "flow_ack", 6}; }
+auto fields(Of<FlowAck> auto& m) { return std::tie(m.number, m.stored, m.busy); }
 
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
 constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }
@@ -165,7 +171,9 @@ auto fields(Of<ChangeReport> auto& m) {
 constexpr MessageKind kind(Type<LineageAsk>) { return {42, "lineage_ask"}; }
 auto fields(Of<LineageAsk> auto& m) { return std::tie(m.request, m.base, m.ring); }
 constexpr MessageKind kind(Type<LineageReply>) { return {43, "lineage_reply"}; }
-auto fields(Of<LineageReply> auto& m) { return list(m.request, m.refusal, since(5, m.incarnation)); }
+auto fields(Of<LineageReply> auto& m) {
+  return list(m.request, m.refusal, since(5, m.incarnation), since(6, m.revoked));
+}
 
 auto fields(Of<MemberUpdate> auto& m) {
   return list(m.node, m.generation, m.nonce, m.incarnation, m.state, m.accusers, m.name, m.zone, m.weight, m.peer,
@@ -197,11 +205,13 @@ auto fields(Of<Security> auto& m) {
 }
 auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, m.other_bytes, m.counted_ms); }
 auto fields(Of<storage::CollectionSize> auto& m) { return std::tie(m.bucket, m.name, m.token, m.items, m.bytes); }
+auto fields(Of<Backlog> auto& m) { return std::tie(m.member, m.hints, m.age_ms); }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
               since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks), since(5, m.warnings),
-              since(5, m.written_bytes), since(5, m.written_stored_bytes), since(5, m.collections));
+              since(5, m.written_bytes), since(5, m.written_stored_bytes), since(5, m.collections),
+              since(6, m.overload), since(6, m.backlogs));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
@@ -279,7 +289,7 @@ auto fields(Of<AtomicResult> auto& m) {
   return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts), since(5, m.type),
               since(5, m.stamp));
 }
-auto fields(Of<AtomicReceipt> auto& m) { return std::tie(m.fingerprint, m.version, m.counter); }
+auto fields(Of<AtomicReceipt> auto& m) { return list(m.fingerprint, m.version, m.counter, since(6, m.reply)); }
 constexpr MessageKind kind(Type<AtomicForward>) { return {49, "atomic_forward", 4}; }
 auto fields(Of<AtomicForward> auto& m) {
   return list(m.request, m.epoch, m.key, m.operation, m.ttl, since(5, m.subscribes));
@@ -292,7 +302,8 @@ auto fields(Of<AtomicPrepare> auto& m) {
 }
 constexpr MessageKind kind(Type<AtomicPromise>) { return {52, "atomic_promise", 4}; }
 auto fields(Of<AtomicPromise> auto& m) {
-  return std::tie(m.request, m.error, m.outbid, m.object, m.settled, m.verified, m.receipts, m.remembered_ms);
+  return list(m.request, m.error, m.outbid, m.object, m.settled, m.verified, m.receipts, m.remembered_ms,
+              since(6, m.after_crash));
 }
 constexpr MessageKind kind(Type<AtomicAccept>) { return {53, "atomic_accept", 4}; }
 auto fields(Of<AtomicAccept> auto& m) {

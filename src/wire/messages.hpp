@@ -42,7 +42,8 @@ struct ReadRequest {
   Bytes key;  ///< ring::Key::bytes
   bool full{};
   Duration ttl{};
-  std::uint64_t write_id{};  ///< as in storage::Get
+  std::uint64_t write_id{};  ///< these two as in storage::Get
+  bool outline{};
   friend bool operator==(const ReadRequest&, const ReadRequest&) = default;
 };
 struct ReadReply {
@@ -56,6 +57,7 @@ struct ReadReply {
   std::uint64_t reaped_ms{};
   std::uint64_t received_ms{};
   std::vector<storage::UnreceivedActor> unreceived{};
+  bool is_outline{};
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 
@@ -166,6 +168,22 @@ struct ScanReply {
 struct ItemsChanged {
   Token collection;
   friend bool operator==(const ItemsChanged&, const ItemsChanged&) = default;
+};
+
+// --- Flow control (flow/control.hpp) ----------------------------------------------------------
+
+/// Follows some data, so that its sender learns how soon that is received and stored.
+struct FlowMark {
+  std::uint64_t number{};
+  friend bool operator==(const FlowMark&, const FlowMark&) = default;
+};
+
+/// Answers a mark at once, and a second time if the writes before it had to wait for the disk.
+struct FlowAck {
+  std::uint64_t number{};
+  bool stored{};  ///< those writes have been handed to storage
+  bool busy{};    ///< background data from or for the receiver is waiting, so a reply may still come
+  friend bool operator==(const FlowAck&, const FlowAck&) = default;
 };
 
 // --- Actors ------------------------------------------------------------------------------------
@@ -328,7 +346,7 @@ struct Message
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
                    AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport,
-                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged> {
+                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged, FlowMark, FlowAck> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -195,6 +195,7 @@ struct LineageReply {
   RequestId request;
   std::string refusal;          ///< why not, in words for the operator; empty: agreed
   std::uint64_t incarnation{};  ///< of the sender, for the new ring to admit
+  std::vector<std::uint64_t> revoked{};  ///< if it gives up a conflicting ring: topology::RevokedTokens::ids()
   friend bool operator==(const LineageReply&, const LineageReply&) = default;
 };
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.hpp"
 #include "storage/bucket_size.hpp"
 
 namespace starling::wire {
@@ -26,6 +27,14 @@ struct UnreferencedChunks {
   std::uint64_t other_bytes{};     ///< a commit or restore may still need them
   std::uint64_t counted_ms{};      ///< since 1970; 0: never
   friend bool operator==(const UnreferencedChunks&, const UnreferencedChunks&) = default;
+};
+
+/// The writes that a node keeps for a member that has missed them.
+struct Backlog {
+  NodeId member;
+  std::uint64_t hints{};
+  std::uint64_t age_ms{};  ///< since the member was last owed nothing
+  friend bool operator==(const Backlog&, const Backlog&) = default;
 };
 
 /// The resources that one node uses, as it reports them in the status.
@@ -50,6 +59,8 @@ struct Usage {
   std::uint64_t written_bytes{};
   std::uint64_t written_stored_bytes{};
   std::vector<storage::CollectionSize> collections{};  ///< its largest; their names are clients' data
+  std::string overload{};                              ///< what has made it refuse requests lately, such as "its disk"
+  std::vector<Backlog> backlogs{};
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

@@ -17,7 +17,7 @@ namespace starling::wire {
 /// 5: retries leave records (causal/retry_record.hpp), and replicas say how long they remember replaced writes.
 /// Once that upgrade is finished, rings name incarnations, registers hold all receipts, and atomic keys can be watched.
 /// 6: a node that joins only on an operator's word may still ask for the place of its lost disk.
-/// Replicas say by actor which writes they have not received.
+/// Replicas say by actor which writes they have not received. Nodes acknowledge each other's flow marks.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 6;
@@ -29,6 +29,9 @@ inline constexpr Version retry_record_version = 5;
 inline constexpr Version health_version = 5;
 /// Nodes that speak this version can decode a ring with incarnations.
 inline constexpr Version incarnation_version = 5;
+
+/// Nodes that speak this version answer a FlowMark, and cache the receipts that leave a register of format 2.
+inline constexpr Version flow_version = 6;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;
