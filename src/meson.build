@@ -30,6 +30,7 @@ subdir('wire')
 subdir('redis')
 subdir('port')
 subdir('links')
+subdir('flow')
 subdir('membership')
 subdir('topology')
 subdir('atomic')
@@ -40,14 +41,15 @@ subdir('transfer')
 subdir('repair')
 subdir('recovery')
 
-# These nine modules form one library. Every unit that sends a message spends seconds on the templates of port's
+# These ten modules form one library. Every unit that sends a message spends seconds on the templates of port's
 # variants, so a unity build compiles them as three units instead of eighteen.
-request_protocols_sound = static_library('request_protocols_sound', atomic_sources, coordinator_sources, replica_sources,
+request_protocols_sound = static_library('request_protocols_sound',
+  flow_sources, atomic_sources, coordinator_sources, replica_sources,
   build_by_default: false, dependencies: [port, fmt])
 cluster_protocols_sound = static_library('cluster_protocols_sound',
   membership_sources, topology_sources, handoff_sources, transfer_sources, repair_sources, recovery_sources,
   build_by_default: false, dependencies: [port, fmt])
-protocols_planted = [membership_planted, topology_planted, coordinator_planted, atomic_planted, replica_planted,
+protocols_planted = [flow_planted, membership_planted, topology_planted, coordinator_planted, atomic_planted, replica_planted,
   handoff_planted, transfer_planted, repair_planted, recovery_planted]
 protocols_lib = static_library('protocols', protocols_planted,
   objects: [request_protocols_sound.extract_all_objects(recursive: false),

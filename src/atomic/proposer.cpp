@@ -118,6 +118,7 @@ void Proposer::on_own_row(Instance& instance, Step& step) {
   const bool is_ahead = only_prepares(instance.batch);
   if (!state || (!is_ahead && !may_change(*state, instance.batch, context_of(instance, step))))
     return advance(instance, step);
+  if (!is_ahead && waits_at_gate(instance, state->value ? state->value->size() : 0, step)) return;
   instance.needs_ballot = true;
   if (!may_reuse(instance, *state, step)) return begin(instance, step);
   if (is_ahead) return finish(instance, step);
@@ -234,9 +235,14 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
   wire::AtomicAccept accept = instance.round.accept;
   accept.object = std::move(object);
+  instance.reservation.release();
   Tally& tally = instance.round.tally;
   for (const NodeId node : tally.voters()) {
     if (node == step.self || !tally.unasked(node)) continue;
+    if (step.view.flow != nullptr && step.view.flow->lags(node, step.view.now) && tally.can_miss(node)) {
+      tally.vote(node, false);  // anti-entropy brings it the proposal
+      continue;
+    }
     tally.ask(node);
     step.send(node, accept);
   }

@@ -9,6 +9,7 @@
 #include "atomic/batch.hpp"
 #include "atomic/clock_guard.hpp"
 #include "base/random.hpp"
+#include "flow/control.hpp"
 
 namespace starling::atomic {
 
@@ -29,6 +30,9 @@ class Proposer {
   Proposer(Ceiling& ceiling, Acceptor& acceptor, Sync& sync, const RetiredReceipts& retired, const ClockGuard& clock,
            Random random)
       : ceiling_(ceiling), acceptor_(acceptor), sync_(sync), retired_(retired), clock_(clock), random_(random) {}
+
+  /// Runs a reaction outside of the service's own events. The service sets it.
+  std::function<void(const port::View&, port::Outbox&, const std::function<void(Step&)>&)> run_later;
 
   /// Queues the operation. `from` gets one AtomicOutcome, except for a sweep.
   void submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step);
@@ -51,7 +55,7 @@ class Proposer {
   static constexpr Duration short_timeout = 50ms;
 
   using Selection = std::function<bool(const Job&)>;
-  enum class Phase : std::uint8_t { backoff, prepare, prepared, accept, erase, held };
+  enum class Phase : std::uint8_t { backoff, waiting, prepare, prepared, accept, erase, held };
   struct Round {
     Ballot ballot{};  ///< round 0: a read
     bool sweep{};
@@ -74,8 +78,10 @@ class Proposer {
     wire::RequestId request{};  ///< of the present phase
     Instant since{};            ///< the start of the phase
     Instant timeout{};
-    std::uint32_t attempts{};  ///< failed rounds since the last success
-    bool needs_ballot{};       ///< the shorter ways have failed
+    std::uint32_t attempts{};         ///< failed rounds since the last success
+    bool needs_ballot{};              ///< the shorter ways have failed
+    bool admitted{};                  ///< the batch has passed the gates
+    flow::Reservation reservation{};  ///< from then until its proposal is sent
     Round round{};
   };
 
@@ -98,6 +104,8 @@ class Proposer {
   BatchContext context_of(const Instance& instance, const Step& step) {
     return {instance.key, instance.round.promises, step.view, scripts_};
   }
+  /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).
+  bool waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step);
   bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
   void enter(Instance& instance, Phase phase, Step& step);
   void send_prepares(Instance& instance, bool to_all, Step& step);

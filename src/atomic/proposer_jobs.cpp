@@ -9,6 +9,7 @@ namespace starling::atomic {
 namespace {
 
 constexpr Duration hedge_delay = 10ms;
+constexpr std::size_t hot_queue_min = 256;
 
 }  // namespace
 
@@ -45,6 +46,35 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   begin(instance, step);
 }
 
+bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step) {
+  flow::Control* flow = step.view.flow;
+  if (flow == nullptr || instance.admitted || instance.batch.empty()) return false;
+  std::uint64_t work = flow::write_overhead + value_bytes;
+  for (const Job& job : instance.batch) work += job.bytes;
+  const Tally tally(step.view.ring, step.partition_of(instance.key), step.self, Tally::Quorum::majority);
+  const auto suffice = [&](std::uint32_t votes) { return tally.suffice(votes); };
+  flow::Gate* gate = flow->closed_gate(tally.voters(), suffice, step.view);
+  if (gate == nullptr) {
+    instance.admitted = true;
+    instance.reservation = flow->reserve(tally.voters(), work);
+    instance.reservation.add(flow->disk().window);
+    return false;
+  }
+  enter(instance, Phase::waiting, step);
+  const auto then = [this, request = instance.request, value_bytes](const Result<>& turn, const port::View& view,
+                                                                    port::Outbox& out) {
+    run_later(view, out, [&](Step& later) {
+      Instance* waiting = find(request);
+      if (waiting == nullptr) return;
+      if (!turn) reject(waiting->batch, turn.error(), later, [](const Job&) { return true; });
+      if (!waits_at_gate(*waiting, value_bytes, later)) begin(*waiting, later);
+    });
+  };
+  const Job& first = instance.batch.front();
+  flow->hold(*gate, {work, then}, first.arrived, first.deadline, step.view.now);
+  return true;
+}
+
 void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selection& selected) {
   jobs.remove_if([&](Job& job) {
     if (!selected(job)) return false;
@@ -69,7 +99,8 @@ void Proposer::finish(Instance& instance, Step& step) {
     answer(job, step);
   }
   instance.attempts = 0;
-  instance.needs_ballot = false;
+  instance.needs_ballot = instance.admitted = false;
+  instance.reservation.release();
   if (hold_ms == 0) return begin(instance, step);
   enter(instance, Phase::held, step);
   instance.timeout = step.view.now + std::chrono::milliseconds(hold_ms);
@@ -77,6 +108,7 @@ void Proposer::finish(Instance& instance, Step& step) {
 
 /// Starts another round: at first at once, then after a random pause that lets a rival finish.
 void Proposer::retry(Instance& instance, Step& step) {
+  instance.reservation.release();
   if (++instance.attempts <= 2) return begin(instance, step);
   enter(instance, Phase::backoff, step);
   instance.timeout = step.view.now + 1ms * static_cast<int>(random_.below(5 * std::min(instance.attempts, 20U)));
@@ -105,11 +137,16 @@ void Proposer::on_peer_lost(NodeId peer, Step& step) {
 void Proposer::poll(Step& step) {
   const Instant now = step.view.now;
   const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};
+  const Error hot_key{ErrorCode::overloaded, "too many operations wait for this key; try again later"};
   for (auto next = instances_.begin(); next != instances_.end();) {
     Instance& instance = (next++)->second;
     for (auto* jobs : {&instance.batch, &instance.queue})
       reject(*jobs, late, step, [&](const Job& job) { return now >= job.deadline; });
+    // Behind so many others, an operation that has used half of its time would end in doubt.
+    if (instance.queue.size() > hot_queue_min)
+      reject(instance.queue, hot_key, step, [&](const Job& job) { return job.deadline - now < now - job.arrived; });
     const Tally& tally = instance.round.tally;
+    if (instance.phase == Phase::waiting) continue;
     if (instance.phase == Phase::backoff || instance.phase == Phase::held) {
       if (now >= instance.timeout) begin(instance, step);
     } else if (instance.phase == Phase::prepared) {

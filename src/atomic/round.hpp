@@ -36,6 +36,9 @@ class Tally {
   bool enough_asked() const { return suffice(asked_ & ~no_); }
   bool won() const { return suffice(yes_); }
   bool lost() const { return !suffice(~no_); }
+  bool can_miss(NodeId node) const { return suffice(~no_ & ~bit(node)); }
+  /// Returns whether these votes would win the phase.
+  bool suffice(std::uint32_t votes) const;
   bool all_answered() const { return (yes_ | no_) + 1 == 1U << voters_.size(); }
 
   std::uint32_t bit(NodeId node) const;
@@ -43,8 +46,6 @@ class Tally {
   bool choose(std::uint32_t votes) const;
 
  private:
-  bool suffice(std::uint32_t votes) const;
-
   std::vector<NodeId> voters_;
   std::array<std::uint32_t, 2> lists_{};  ///< all sets have one bit per voter
   std::uint32_t required_{};

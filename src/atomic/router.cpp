@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "atomic/operations.hpp"
+#include "flow/control.hpp"
 #include "redis/collection.hpp"
 
 namespace starling::atomic {
@@ -14,6 +15,7 @@ namespace {
 
 constexpr Duration subscribed_read_timeout = 2s;
 constexpr Duration retry_pause = 20ms;
+constexpr Duration probe_delay = 50ms;
 constexpr Duration failover_delay = 250ms;
 /// An admission that takes longer may need the operator, so the client is told the cause.
 constexpr Duration admission_wait = 1s;
@@ -25,12 +27,16 @@ std::size_t bytes_of(const port::AtomicRequest& request) {
   return request.key.bytes.size() + request.operation.value.size() + request.operation.receipts.size();
 }
 
+bool seems_down(NodeId node, const port::View& view) {
+  return view.peers.suspected(node) || (view.flow != nullptr && view.flow->hangs(node, view.now));
+}
+
 /// Returns the first untried replica that is healthy, else the first that is reachable, else none.
 NodeId choose_proposer(const ring::Key& key, const std::vector<NodeId>& tried, const Step& step) {
   NodeId fallback;
   for (const NodeId node : step.view.ring.preference_list(step.partition_of(key))) {
     if (!step.reachable(node) || std::ranges::find(tried, node) != tried.end()) continue;
-    if (!step.view.peers.suspected(node) && !step.view.has_slow_disk(node)) return node;
+    if (!seems_down(node, step.view) && !step.view.has_slow_disk(node)) return node;
     if (!fallback) fallback = node;
   }
   return fallback;
@@ -170,13 +176,16 @@ void Router::on_peer_lost(NodeId peer, Step& step) {
 
 void Router::poll(Step& step) {
   const Instant now = step.view.now;
-  // Moving a write risks a duel and an answer in doubt, so its proposer must also be suspected.
+  // Moving a write risks a duel and an answer in doubt, so its proposer must also seem to be down.
   const auto should_move = [&](const Route& route) {
     const Operation& operation = route.request.operation;
     if (now < route.since + failover_delay || !route.proposer || !route.tried.empty()) return false;
-    if (is_write(operation) && !step.view.peers.suspected(route.proposer)) return false;
+    if (is_write(operation) && !seems_down(route.proposer, step.view)) return false;
     return now < route.deadline && choose_proposer(route.request.key, {route.proposer}, step);
   };
+  for (const auto& [request, route] : routes_)
+    if (step.view.flow != nullptr && now >= route.since + probe_delay)
+      step.view.flow->probe(route.proposer, now, step.out);
   for (Route& route : take_routes(should_move)) abandon(std::move(route), step);
 
   const auto is_due = [&](const Route& one) { return now >= (one.proposer ? one.deadline : one.since + retry_pause); };

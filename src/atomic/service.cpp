@@ -26,7 +26,11 @@ struct Service::Roles {
         sync(ceiling, boot.record(storage::witnessed_votes_record), !boot.damage.empty() || !boot.lost.empty(),
              boot.unclean_stop, recovering),
         proposer(ceiling, acceptor, sync, retired, clock, Random(boot.nonce)),
-        router(Random(~boot.nonce)) {}
+        router(Random(~boot.nonce)) {
+    proposer.run_later = [this](const port::View& view, port::Outbox& out, const auto& reaction) {
+      run(view, out, reaction);
+    };
+  }
 
   /// Runs a reaction, and delivers the messages that the roles send to this node.
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {

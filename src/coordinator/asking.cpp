@@ -44,6 +44,8 @@ void Asking::failed(std::uint32_t place, ErrorCode why) {
 }
 
 Error Asking::unavailable() const {
+  if (last_refusal_ == ErrorCode::overloaded)
+    return {ErrorCode::overloaded, "a replica, or its link to this node, is at its limit: try again later"};
   std::string message =
       fmt::format("{} of {} replicas must answer, and too few are reachable", quorum_.needed(), replicas_.size());
   if (last_refusal_) message += fmt::format("; the last that could not: {}", name_of(*last_refusal_));

@@ -8,8 +8,10 @@
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
 #include "base/planted.hpp"
+#include "base/request_name.hpp"
 #include "coordinator/own_zone.hpp"
 #include "coordinator/reachability.hpp"
+#include "coordinator/retries.hpp"
 
 namespace starling::coordinator {
 
@@ -20,6 +22,12 @@ namespace {
 Duration time_for_replica(Duration ttl) {
   constexpr Duration way_back_max = 200ms;
   return ttl - std::min(ttl / 10, way_back_max);
+}
+
+/// Returns the replica's gate if it is closed. This node's own writes do not count, since they may wait for its disk.
+flow::Gate* closed_gate(NodeId replica, const Step& step) {
+  flow::Gate* gate = step.view.flow != nullptr ? step.view.flow->replica(replica) : nullptr;
+  return gate != nullptr && !gate->admits_replication(step.view.now) ? gate : nullptr;
 }
 
 }  // namespace
@@ -44,11 +52,19 @@ Progress ForwardedWrite::begin(Step& step) {
     const auto pending = step.view.ring.newcomer(write_.partition);
     replicas_->put_last([&](NodeId node) { return node == pending || step.view.is_behind(node); });
   }
+  replicas_->put_last([&](NodeId node) { return closed_gate(node, step) != nullptr; });
   replicas_->put_last([&](NodeId node) { return step.view.has_slow_disk(node); });
   if (!planted(Bug::suspect_asked_first))
     replicas_->put_last([&](NodeId node) { return step.view.peers.suspected(node); });
+  if (const flow::Control* flow = step.view.flow)
+    replicas_->put_last([&](NodeId node) { return flow->hangs(node, step.view.now); });
   if (step.config.disk_full) replicas_->put_last([&](NodeId node) { return node == step.self; });
+  // Only a write with an id can be retried.
+  if (write_.client_request == 0 && !write_.tombstone && step.view.flow != nullptr &&
+      step.view.ring.policy().incarnations)
+    write_.client_request = single_write | hash_words(step.self.value, step.number, write_.hlc) >> 12;
   next_ = 0;
+  waited_ = false;
   rings_differ_ = false;
   if (const auto progress = forward(step)) return *progress;
   refuse(client_, {ErrorCode::not_ready, "this node has just started, and no other replica can be reached yet"},
@@ -67,7 +83,13 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
   while (next_ < replicas.size() && !may_take_it(replicas[next_])) ++next_;
   if (next_ == replicas.size()) return std::nullopt;
   if (replicas[next_] == step.self) return Progress::next_stage;
+  if (flow::Gate* gate = closed_gate(replicas[next_], step)) {
+    waited_ = true;
+    step.wait_at(*gate, flow::write_overhead + write_.value.size() + write_.base.size());
+    return Progress::waiting;
+  }
   target_ = replicas[next_++];
+  if (may_retry(step)) wake_to_probe(step);
   step.out.notice(port::NoticeKind::request_forwarded);
   step.out.send(target_, wire::ForwardWrite{.request = step.request(),
                                             .epoch = step.view.ring.version(write_.partition),
@@ -103,7 +125,9 @@ Progress ForwardedWrite::on_message(NodeId from, wire::ForwardReply reply, Step&
 
 Progress ForwardedWrite::settle_refusal(Error error, Step& step) {
   rings_differ_ = rings_differ_ || error.code == ErrorCode::stale_ring;
-  if (meaning_of(error.code).elsewhere) {
+  // A third replica would only add to an overload.
+  const bool is_overloaded = error.code == ErrorCode::overloaded && std::exchange(met_overload_, true);
+  if (meaning_of(error.code).elsewhere && !is_overloaded) {
     if (const auto progress = forward(step)) return *progress;
     if (rings_differ_) {
       step.wake_after(step.config.ring_retry);
@@ -114,12 +138,45 @@ Progress ForwardedWrite::settle_refusal(Error error, Step& step) {
   return Progress::finished;
 }
 
-/// Nobody has it, and by now we or the others may have learned of the newer ring.
-Progress ForwardedWrite::on_late(Step&) { return target_ ? Progress::waiting : Progress::next_stage; }
+bool ForwardedWrite::is_ours(const Step& step) const {
+  return !waited_ && step.config.may_issue && step.view.ring.owns(step.self, write_.partition);
+}
+
+bool ForwardedWrite::may_retry(const Step& step) const {
+  return step.view.flow != nullptr && std::holds_alternative<port::ClientToken>(client_) &&
+         step.view.ring.policy().incarnations && (write_.tombstone || single_use_id(write_) != 0);
+}
+
+void ForwardedWrite::wake_to_probe(Step& step) const {
+  constexpr Duration probe_period = 50ms;
+  step.wake_after(probe_period + step.view.flow->round_trip(target_) / 2);
+}
+
+Progress ForwardedWrite::on_late(Step& step) {
+  // Nobody has it, and by now we or the others may have learned of the newer ring.
+  if (!target_) return waited_ ? Progress::waiting : Progress::next_stage;
+  if (!may_retry(step)) return Progress::waiting;
+  flow::Control& flow = *step.view.flow;
+  const auto could_take_it = [&](NodeId node) {
+    return node != target_ && step.reachable(node) && !flow.hangs(node, step.view.now);
+  };
+  if (flow.hangs(target_, step.view.now) && std::ranges::any_of(replicas_->nodes(), could_take_it))
+    return Progress::next_stage;
+  flow.probe(target_, step.view.now, step.out);
+  wake_to_probe(step);
+  return Progress::waiting;
+}
+
+Progress ForwardedWrite::on_turn(const Result<>& turn, Step& step) {
+  if (turn) return Progress::next_stage;
+  refuse(client_, turn.error(), step.out);
+  return Progress::finished;
+}
 
 Progress ForwardedWrite::on_peer_lost(NodeId peer, Step& step) {
   if (peer != target_) return Progress::waiting;
   if (planted(Bug::forwarded_twice) && forward(step)) return Progress::waiting;
+  if (may_retry(step)) return Progress::next_stage;
   leave_in_doubt(client_, "the connection to the coordinating replica broke", {}, step.out);
   return Progress::finished;
 }

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "coordinator/levels.hpp"
+
 namespace starling::coordinator {
 
 Request InFlight::write_request(Requester requester, Write write, const View& view) const {
@@ -26,7 +28,7 @@ Result<void> InFlight::admit(std::size_t bytes, port::Outbox& out) const {
 
 void InFlight::start(Request&& request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
                      bool traced) {
-  const auto number = works_.emplace(std::move(request), bytes, deadline);
+  const auto number = works_.emplace(std::move(request), bytes, view.now, deadline);
   if (traced) works_.find(number)->trace = std::make_unique<Trace>(self_, view.now);
   bytes_ += bytes;
   react(number, view, out, [](auto& begun, Step& step) { return begun.begin(step); });
@@ -41,6 +43,20 @@ void InFlight::on_storage(std::uint64_t number, Result<storage::Answer>&& answer
     else
       return Progress::waiting;
   });
+}
+
+void Step::wait_at(flow::Gate& gate, std::uint64_t work) const { requests.wait_at(gate, work, *this); }
+
+void InFlight::wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting) {
+  const auto then = [this, number = waiting.number](const Result<>& turn, const View& view, port::Outbox& out) {
+    react(number, view, out, [&](auto& request, Step& step) {
+      if constexpr (requires { request.on_turn(turn, step); })
+        return request.on_turn(turn, step);
+      else
+        return Progress::waiting;
+    });
+  };
+  waiting.view.flow->hold(gate, {work, then}, works_.find(waiting.number)->began, waiting.deadline, waiting.view.now);
 }
 
 void InFlight::on_peer_lost(NodeId peer, const View& view, port::Outbox& out) {
@@ -82,7 +98,7 @@ void InFlight::wake(std::uint64_t number, const View& view, port::Outbox& out) {
 }
 
 Step InFlight::step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number) {
-  return {config_, self_,  secret_,  read_latency_, replica_latencies_, last_acks_, view,
+  return {config_, self_,  secret_,  read_latency_, replica_latencies_, last_acks_, *this, view,
           out,     number, deadline, deadline};
 }
 
@@ -92,7 +108,7 @@ void InFlight::settle(Work& work, Progress progress, Step& step) {
     step.wake = step.deadline;
     const std::size_t before = step.out.effects().size();
     progress = begin_next_stage(work, step);
-    if (work.trace) work.trace->follow(step.out, before, step.view.now);
+    follow(work, before, step);
   }
   if (progress == Progress::answered) {
     let_listen(work);
@@ -111,20 +127,57 @@ void InFlight::settle(Work& work, Progress progress, Step& step) {
   wakes_.want(SlotTable<Work>::slot_of(step.number), work.wake);
 }
 
+void InFlight::follow(Work& work, std::size_t first, const Step& step) {
+  if (work.trace) work.trace->follow(step.out, first, step.view.now);
+  if (!work.hedged) return;
+  for (port::Effect& effect : std::span(step.out.effects()).subspan(first))
+    if (auto* answer = std::get_if<port::AnswerClient>(&effect))
+      if (auto* failure = std::get_if<port::Failure>(&answer->reply);
+          failure && failure->error.code != ErrorCode::in_doubt)
+        failure->error = {ErrorCode::in_doubt,
+                          "the coordinating replica has stopped answering, and a second attempt has "
+                          "failed: " +
+                              failure->error.message};
+}
+
+void InFlight::read_ahead(const View& view, port::Outbox& out) {
+  for (const auto& ahead : std::exchange(read_ahead_, {})) {
+    if (ahead->is_done)
+      react(ahead->waiter, view, out, [](auto&, Step&) { return Progress::next_stage; });
+    else
+      start(ReadAhead(ahead), 0, ahead->deadline, view, out);
+  }
+}
+
 void InFlight::let_listen(Work& work) {
   if (std::exchange(work.answered, true)) return;
   bytes_ -= std::exchange(work.bytes, 0);
   ++listening_;
 }
 
+/// Retries the write as its client would. A tombstone has its context by now, and so is idempotent.
+Request InFlight::hedge(Work& work, ForwardedWrite& first, const Step& step) const {
+  work.hedged = true;
+  step.out.notice(port::NoticeKind::write_hedged);
+  Write write = first.take_write();
+  if (write.tombstone || write.repeat) return write_request(first.requester(), std::move(write), step.view);
+  write.retry_age_ms = write.retry_age_ms.value_or(0);
+  const port::QuorumLevel r = level_before_retry(write, step.view, self_);
+  InformedWrite retry(first.requester(), PlainPut{}, r, std::move(write));
+  retry.date_from(work.began);
+  return retry;
+}
+
 Progress InFlight::begin_next_stage(Work& work, Step& step) {
   auto* informed = std::get_if<InformedWrite>(&work.request);
+  auto* forwarded = std::get_if<ForwardedWrite>(&work.request);
   if (informed && informed->stage() == InformedWrite::Stage::write)
     work.request = write_request(informed->requester(), informed->take_write(), step.view);
   else if (informed && informed->stage() == InformedWrite::Stage::join)
     work.request = JoinRequest(std::get<port::ClientToken>(informed->requester()), informed->take_write());
-  else if (auto* forwarded = std::get_if<ForwardedWrite>(&work.request);
-           forwarded && step.view.ring.owns(issuer(), forwarded->partition()))
+  else if (forwarded && forwarded->is_abandoned())
+    work.request = hedge(work, *forwarded, step);
+  else if (forwarded && forwarded->is_ours(step))
     work.request = PutRequest(forwarded->requester(), forwarded->take_write());
   return std::visit([&](auto& request) { return request.begin(step); }, work.request);
 }

@@ -25,7 +25,7 @@
 namespace starling::coordinator {
 
 using Request = std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest,
-                             BucketsRequest, QueryRequest, ChangesRequest>;
+                             BucketsRequest, QueryRequest, ChangesRequest, ReadAhead>;
 
 /// The requests under way: finds the one that an event is for, lets it react, and takes it away
 /// once it is done. Sees to it that each is woken when it wants to be and answers by its
@@ -74,20 +74,27 @@ class InFlight {
   void on_peer_lost(NodeId peer, const View& view, port::Outbox& out);
   void on_ring(const View& view, port::Outbox& out);
 
+  /// Serves Step::wait_at().
+  void wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting);
+  /// Starts a new read, or wakes the scan that waits for a finished one, once the present reaction is over.
+  void schedule(std::shared_ptr<PagesAhead> pages) { read_ahead_.push_back(std::move(pages)); }
+
   /// For what a request wants to know before it is started.
   Step step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number = 0);
   const std::map<NodeId, LastAck>& last_acks() const { return last_acks_; }
 
  private:
   struct Work {
-    Work(Request&& begun, std::size_t size, Instant until)
-        : request(std::move(begun)), bytes(size), deadline(until), wake(until) {}
+    Work(Request&& begun, std::size_t size, Instant now, Instant until)
+        : request(std::move(begun)), bytes(size), began(now), deadline(until), wake(until) {}
 
     Request request;
     std::size_t bytes{};
+    Instant began;
     Instant deadline;
     Instant wake;
     bool answered{};
+    bool hedged{};  ///< an earlier attempt may take effect, so every failure is in doubt
     std::unique_ptr<Trace> trace;  ///< of one that asked for it
   };
 
@@ -116,11 +123,16 @@ class InFlight {
       std::visit([&](auto& request) { request.on_deadline(step); }, work->request);
     else
       progress = std::visit([&](auto& request) { return reaction(request, step); }, work->request);
-    if (work->trace) work->trace->follow(out, before, view.now);
+    if (work->trace || work->hedged) follow(*work, before, step);
     settle(*work, progress, step);
+    if (!read_ahead_.empty()) read_ahead(view, out);
     arm_timer(out);
   }
   void settle(Work& work, Progress progress, Step& step);
+  /// Looks at the effects that a reaction has added.
+  void follow(Work& work, std::size_t first, const Step& step);
+  Request hedge(Work& work, ForwardedWrite& first, const Step& step) const;
+  void read_ahead(const View& view, port::Outbox& out);
   void let_listen(Work& work);
   Progress begin_next_stage(Work& work, Step& step);
   void wake(std::uint64_t number, const View& view, port::Outbox& out);
@@ -135,6 +147,7 @@ class InFlight {
   SlotTable<Work> works_;
   std::size_t bytes_{};  ///< of those that are waited for
   std::size_t listening_{};
+  std::vector<std::shared_ptr<PagesAhead>> read_ahead_;
   WakeQueue wakes_;
   std::uint64_t timer_{};         ///< the number of the timer that counts
   std::optional<Instant> armed_;  ///< when it goes off

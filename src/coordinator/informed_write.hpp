@@ -67,6 +67,9 @@ class InformedWrite {
   }
   void on_deadline(Step& step);
 
+  /// Has the write's age count from an earlier time than begin().
+  void date_from(Instant began) { began_ = began; }
+
   Stage stage() const { return stage_; }
   Requester requester() const { return requester_; }
   Write take_write() { return std::move(write_); }

@@ -60,6 +60,13 @@ Progress PageReader::ask_to_confirm(Step& step) {
   return ask_more(step);
 }
 
+NodeId PageReader::last_peer(const Step& step) const {
+  NodeId last;
+  for (const std::uint32_t place : round_->places)
+    if (const NodeId node = round_->asking.replicas()[place]; node != step.self) last = node;
+  return last;
+}
+
 Progress PageReader::retry_later(Step& step) {
   round_->stalled = true;
   step.wake_after(step.config.ring_retry);

@@ -15,6 +15,12 @@ namespace starling::coordinator {
 /// anew.
 class PageReader {
  public:
+  enum class Method : std::uint8_t {
+    parallel,   ///< R replicas send their rows
+    broadcast,  ///< all are asked, and the first R pages count
+    confirm,    ///< one sends its rows; the others get their digests, and send only the rows that differ
+  };
+
   Progress on_storage(Result<storage::Answer> answer, Step& step);
   Progress on_message(NodeId from, const wire::ScanReply& reply, Step& step);
   Progress on_late(Step& step);
@@ -23,11 +29,6 @@ class PageReader {
   void on_deadline(Step& step);
 
  protected:
-  enum class Method : std::uint8_t {
-    parallel,   ///< R replicas send their rows
-    broadcast,  ///< all are asked, and the first R pages count
-    confirm,    ///< one sends its rows; the others get their digests, and send only the rows that differ
-  };
   struct Round {
     storage::Scan scan;
     Asking asking;
@@ -49,6 +50,9 @@ class PageReader {
   /// Has the round start anew after a pause.
   Progress retry_later(Step& step);
   const Round& round() const { return *round_; }
+  port::QuorumLevel level() const { return level_; }
+  /// Returns the last other node that has answered the round, or none.
+  NodeId last_peer(const Step& step) const;
 
  private:
   /// Takes the pages once enough replicas have answered.

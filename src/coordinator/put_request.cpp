@@ -79,6 +79,7 @@ Progress PutRequest::begin(Step& step) {
     return Progress::finished;
   }
   ensure(set_->replicas.contains(step.self), "a put at a node that is no replica");
+  if (waits_at_gate(step)) return Progress::waiting;
   causal::Sibling sibling{.tombstone = write_.tombstone,
                           .flags = write_.flags,
                           .hlc = write_.hlc,
@@ -90,6 +91,7 @@ Progress PutRequest::begin(Step& step) {
   // A touch reports the values that it found, however short their new life is.
   const std::uint64_t now = causal::is_touch(sibling) ? 0 : step.view.time.earliest.unix_ms;
   hinted_ = unreachable(step);
+  skip_lagging(step);
   std::erase_if(hinted_, [&](NodeId node) { return step.view.ring.is_fenced(node); });
   step.out.store(step.ticket(), storage::Put{.partition = write_.partition,
                                              .key = write_.key,
@@ -102,6 +104,37 @@ Progress PutRequest::begin(Step& step) {
                                              .recorded = write_.recorded,
                                              .repeat = write_.repeat});
   return Progress::waiting;
+}
+
+bool PutRequest::waits_at_gate(Step& step) {
+  flow::Control* flow = step.view.flow;
+  if (flow == nullptr) return false;
+  const std::uint64_t work = flow::write_overhead + write_.value.size() + write_.base.size();
+  const auto suffice = [this](std::uint32_t places) { return !set_->acks.in_want(places); };
+  if (flow::Gate* gate = flow->closed_gate(set_->replicas.nodes(), suffice, step.view)) {
+    set_.reset();
+    step.wait_at(*gate, work);
+    return true;
+  }
+  reservation_ = flow->reserve(set_->replicas.nodes(), work);
+  return false;
+}
+
+Progress PutRequest::on_turn(const Result<>& turn, Step& step) {
+  if (turn) return on_late(step);
+  refuse(requester_, turn.error(), step.out);
+  return Progress::finished;
+}
+
+void PutRequest::skip_lagging(const Step& step) {
+  if (step.view.flow == nullptr) return;
+  for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {
+    const NodeId node = set_->replicas[place];
+    if (!step.view.flow->lags(node, step.view.now) || !step.reachable(node)) continue;
+    if (set_->acks.in_want(reachable_places(set_->replicas, step) & ~skipped_ & ~Quorum::bit(place))) continue;
+    skipped_ |= Quorum::bit(place);
+    hinted_.push_back(node);
+  }
 }
 
 std::vector<NodeId> PutRequest::unreachable(const Step& step) const {
@@ -167,6 +200,7 @@ Progress PutRequest::on_merged(bool merged, Step& step) {
 /// To the replicas as the ring has them now: that may have changed since the write began.
 void PutRequest::replicate_anew(Step& step) {
   rings_differ_ = false;
+  skipped_ = 0;
   const Epoch before = version_;
   if (auto chosen = choose_replicas(step); !chosen) return;  // The list has become shorter than W: as before, then.
   forget_acks_of_former_owners(before);
@@ -175,6 +209,7 @@ void PutRequest::replicate_anew(Step& step) {
 
 /// To the chosen replicas that have not got it.
 void PutRequest::replicate(Step& step) {
+  reservation_.release();
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {
     const NodeId node = set_->replicas[place];
     if (has_acked(node)) {
@@ -183,7 +218,8 @@ void PutRequest::replicate(Step& step) {
       if (committed_) step.out.store(step.ticket(), storage::Merge{write_.partition, write_.key, object_});
     } else if (!step.reachable(node) && awaits_joiner(write_.partition, step) && !enough(step)) {
       retry_soon(step);
-    } else if (!step.reachable(node) || object_.size() > wire::object_bytes_max) {
+    } else if (!step.reachable(node) || object_.size() > wire::object_bytes_max ||
+               (skipped_ & Quorum::bit(place)) != 0) {
       set_->acks.no(place);  // what is too large for a message goes by a hint, in parts
     } else {
       step.out.send(node, wire::MergeRequest{.request = step.request(),
@@ -262,7 +298,7 @@ Progress PutRequest::on_ring(Step& step) {
 }
 
 Progress PutRequest::on_late(Step& step) {
-  if (!set_) {  // it has waited for a joiner
+  if (!set_) {  // it has waited for a joiner, or at a gate
     if (step.view.ring.owns(step.self, write_.partition)) return begin(step);
     refuse(requester_, ring_unsettled(), step.out);
     return Progress::finished;

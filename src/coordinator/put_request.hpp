@@ -20,6 +20,8 @@ namespace starling::coordinator {
 /// Where storage tells of the put before its sync, the state goes to the other replicas then, and all disks work at
 /// once. Their votes are counted, and nothing is decided before our own commit.
 ///
+/// The write begins only when the disk and enough replicas have space for it (flow/control.hpp).
+///
 /// When the ring changes on the way, the write goes on under the new one: to those who have not got it yet. An
 /// acknowledgement counts as long as its node has gone on owning the partition.
 ///
@@ -35,6 +37,7 @@ class PutRequest {
   Progress on_peer_lost(NodeId peer, Step& step);
   Progress on_ring(Step& step);
   Progress on_late(Step& step);
+  Progress on_turn(const Result<>& turn, Step& step);
   void on_deadline(Step& step);
 
  private:
@@ -52,6 +55,8 @@ class PutRequest {
   Progress conclude(Step& step);
   void answer_when_decided(Step& step);
   void answer_done(Step& step);
+  bool waits_at_gate(Step& step);
+  void skip_lagging(const Step& step);
   std::vector<NodeId> unreachable(const Step& step) const;
   void hint_those_without(Step& step);
   std::uint32_t kept_places() const;
@@ -68,6 +73,8 @@ class PutRequest {
   std::optional<StandIns> stand_ins_;  ///< of a sloppy write
   Bytes object_;                       ///< until we have answered
   std::vector<NodeId> hinted_;         ///< they could not be reached when the write began
+  std::uint32_t skipped_{};            ///< the places of replicas that lag, and get only a hint
+  flow::Reservation reservation_;      ///< at the other replicas, until it is sent
   bool rings_differ_{};                ///< a replica refused because it goes by another ring
   bool sent_{};                        ///< to the other replicas
   bool committed_{};

@@ -6,6 +6,7 @@
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "causal/compressed.hpp"
 #include "coordinator/own_zone.hpp"
 #include "coordinator/peer_object.hpp"
 #include "coordinator/reachability.hpp"
@@ -32,6 +33,7 @@ Read::Outcome Read::begin(Step& step) {
     if (zone.is_remote(replicas[place])) attempt_->remote |= Quorum::bit(place);
   if (auto enough = enough_reachable(replicas, attempt_->heard, step); !enough)
     return std::unexpected(std::move(enough.error()));
+  attempt_->first = attempt_->full.peek(step).value();
   for (std::uint32_t asked = 0; asked < attempt_->heard.needed(); ++asked)
     ask(*attempt_->full.next(step), asked == 0 || is_retry_, step);
   wake_when_late(step);
@@ -73,6 +75,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
     return failed(*place, ErrorCode::malformed, step);
   }
   take_memory(memory, &*object);
+  if (reply.is_outline) attempt_->outlines |= Quorum::bit(*place);
   return take_object(*place, std::move(*object), reply.verified, step);
 }
 
@@ -121,7 +124,8 @@ void Read::ask(std::uint32_t place, bool full, Step& step) {
                                         .key = key_.bytes,
                                         .full = full,
                                         .ttl = step.ttl(),
-                                        .write_id = write_id_});
+                                        .write_id = write_id_,
+                                        .outline = full && asks_outlines_ && place != attempt_->first});
 }
 
 Read::Outcome Read::failed(std::uint32_t place, ErrorCode why, Step& step) {
@@ -180,9 +184,28 @@ Read::Outcome Read::conclude(Step& step) {
   return compare_in_full(step);
 }
 
+/// Copies the values that a peer has left out from the other answers. Returns false if one is in none of them.
+bool Read::complete_outlines() {
+  const auto is_outline = [&](const FullAnswer& answer) {
+    return (attempt_->outlines & Quorum::bit(answer.place)) != 0;
+  };
+  const auto complete = [&](causal::Sibling& sibling) {
+    for (const FullAnswer& other : attempt_->answers)
+      if (const causal::Sibling* same = is_outline(other) ? nullptr : other.object.find(sibling.dot)) {
+        sibling.value = same->value;
+        sibling.flags = (sibling.flags & ~causal::compressed_flag) | (same->flags & causal::compressed_flag);
+        return true;
+      }
+    return sibling.tombstone;
+  };
+  return std::ranges::all_of(attempt_->answers, [&](FullAnswer& answer) {
+    return !is_outline(answer) || std::ranges::all_of(answer.object.siblings, complete);
+  });
+}
+
 Read::Outcome Read::everything_heard(Step& step) {
-  if (attempt_->has_outline && (attempt_->found_write || attempt_->answers.size() > 1)) {
-    omits_values_ = false;
+  if ((attempt_->has_outline && (attempt_->found_write || attempt_->answers.size() > 1)) || !complete_outlines()) {
+    omits_values_ = asks_outlines_ = false;
     outdated_ = true;
     return std::nullopt;
   }

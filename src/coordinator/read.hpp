@@ -27,9 +27,10 @@ class Read {
   /// Nothing while under way. An error says that too few replicas could answer.
   using Outcome = std::optional<Result<causal::Object>>;
 
-  /// For a retry all replicas are asked in full, because a digest shows no tombstone.
+  /// For a retry all replicas are asked in full, because a digest shows no tombstone. Only the first sends large
+  /// values.
   Read(ring::Key key, port::QuorumLevel r, std::uint64_t write_id = 0, bool is_retry = false)
-      : key_(std::move(key)), r_(r), write_id_(write_id), is_retry_(is_retry) {}
+      : key_(std::move(key)), r_(r), write_id_(write_id), is_retry_(is_retry), asks_outlines_(is_retry) {}
 
   /// Lets the outcome lack its values, unless found_attempt(). This node then reads only the outline of a large row.
   void omit_values() { omits_values_ = !is_retry_; }
@@ -65,6 +66,7 @@ class Read {
   void take_memory(const storage::WriteMemory& memory, const causal::Object* object);
   void compare(std::uint64_t digest);
   Outcome conclude(Step& step);
+  bool complete_outlines();
   Outcome everything_heard(Step& step);
   Outcome compare_in_full(Step& step);
   bool hedges_in_full() const;
@@ -80,7 +82,9 @@ class Read {
     Epoch version;
     Asking full;   ///< its votes are the states that we hold
     Quorum heard;  ///< the replicas that have told us a state or its digest
+    std::uint32_t first{};  ///< the place that was asked first
     std::uint32_t asked_in_full{};
+    std::uint32_t outlines{};  ///< the places of the peers that have left out their values
     std::uint32_t remote{};  ///< the places of the replicas in other zones, a bit for each
     bool asked_remote{};
     bool joining{};  ///< they differ: only full answers count now
@@ -100,6 +104,7 @@ class Read {
   port::QuorumLevel r_;
   std::uint64_t write_id_;
   bool is_retry_;
+  bool asks_outlines_;
   bool omits_values_{};
   std::optional<Attempt> attempt_;
   bool outdated_{};

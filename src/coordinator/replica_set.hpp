@@ -35,6 +35,7 @@ class ReplicaSet {
   }
 
   std::uint32_t size() const { return size_; }
+  std::span<const NodeId> nodes() const { return std::span(nodes_).first(size_); }
   NodeId operator[](std::uint32_t place) const { return nodes_[place]; }
   std::optional<std::uint32_t> place_of(NodeId node) const;
   bool contains(NodeId node) const { return place_of(node).has_value(); }

@@ -7,6 +7,7 @@
 #include "atomic/register.hpp"
 #include "atomic/step.hpp"
 #include "coordinator/get_request.hpp"
+#include "coordinator/in_flight.hpp"
 #include "coordinator/scan_page.hpp"
 #include "port/every_bucket.hpp"
 #include "storage/merkle_tree.hpp"
@@ -40,23 +41,52 @@ ScanRequest::ScanRequest(port::ClientToken client, const port::BackupScanRequest
   receipts_ = step.view.ring.policy().incarnations;
 }
 
+storage::Scan ScanRequest::scan_of(const ScanCursor& from, const ring::Ring& ring) const {
+  return {.partition = from.partition,
+          .first = std::max(first_, ring.first_token(from.partition)),
+          .last = ring.last_token(from.partition),
+          .after = from.after,
+          .prefix = prefix_,
+          .rows_max = budget_.rows,
+          .bytes_max = budget_.bytes,
+          .names_only = names_only_,
+          .ranges = ranges_,
+          .summary = summary_,
+          .clients_only = all_buckets_ && kind_ == ring::KeyKind::client && !copies_};
+}
+
 Progress ScanRequest::begin(Step& step) {
+  if (is_far_ && !copies_ && at_.after.bytes.empty()) read_ahead(step);
+  if (!ahead_.empty() && ahead_.front()->scan.partition == at_.partition) {
+    const auto next = ahead_.front();
+    next->waiter = step.number;
+    if (!next->is_done) return Progress::waiting;
+    ahead_.pop_front();
+    if (!next->pages.empty()) return take_pages(std::move(next->pages), next->reader, step);
+  }
   // A key prefix that matched nothing in the last rows makes each replica search, which is quicker in parallel.
   const bool searches =
       !all_buckets_ && prefix_ != ring::key_space_of(prefix_) && at_ != start_ && joined_.rows.empty();
-  const auto& ring = step.view.ring;
-  return begin_round({.partition = at_.partition,
-                      .first = std::max(first_, ring.first_token(at_.partition)),
-                      .last = ring.last_token(at_.partition),
-                      .after = at_.after,
-                      .prefix = prefix_,
-                      .rows_max = budget_.rows,
-                      .bytes_max = budget_.bytes,
-                      .names_only = names_only_,
-                      .ranges = ranges_,
-                      .summary = summary_,
-                      .clients_only = all_buckets_ && kind_ == ring::KeyKind::client && !copies_},
+  round_began_ = step.view.now;
+  return begin_round(scan_of(at_, step.view.ring),
                      names_only_ || summary_ || searches ? Method::parallel : Method::confirm, step);
+}
+
+void ScanRequest::read_ahead(Step& step) {
+  constexpr std::size_t ahead_max = 64;
+  // So many more partitions fill the page, if they are like those so far.
+  const auto fitting = [&](std::size_t left, std::size_t used) { return 1 + left * partitions_read_ / (used + 1); };
+  const std::size_t wanted = std::min({ahead_max, fitting(budget_.rows, items_.size()),
+                                       fitting(budget_.bytes, step.config.scan_bytes_max - budget_.bytes)});
+  if (!ahead_.empty() && ahead_.front()->scan.partition != at_.partition) return;
+  while (ahead_.size() < wanted && at_.partition.value + ahead_.size() < step.view.ring.partitions()) {
+    const PartitionId partition{static_cast<std::uint16_t>(at_.partition.value + ahead_.size())};
+    storage::Scan scan = scan_of({partition, {}}, step.view.ring);
+    scan.bytes_max = std::min<std::uint32_t>(scan.bytes_max, 1 + 4 * scan.bytes_max / wanted);
+    const Method method = names_only_ ? Method::parallel : Method::confirm;
+    step.requests.schedule(
+        ahead_.emplace_back(std::make_shared<PagesAhead>(std::move(scan), level(), method, step.deadline)));
+  }
 }
 
 Progress ScanRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
@@ -65,8 +95,13 @@ Progress ScanRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& ste
     at_end_ = true;
     return finish(step);
   }
-  for (const std::uint32_t place : round().places)
-    if (const NodeId node = round().asking.replicas()[place]; node != step.self) reader_ = node;
+  constexpr Duration far_round = 5ms;
+  is_far_ = step.view.now - round_began_ >= far_round;
+  return take_pages(std::move(pages), last_peer(step), step);
+}
+
+Progress ScanRequest::take_pages(std::vector<storage::ScanAnswer> pages, NodeId reader, Step& step) {
+  reader_ = reader;
   disputed_ = disputed_keys(pages, ring::KeyKind::atomic);
   joined_ = join_pages(std::move(pages));
   next_row_ = 0;
@@ -97,7 +132,8 @@ Progress ScanRequest::advance(Step& step) {
     auto& row = joined_.rows[next_row_];
     if ((kind_ == ring::KeyKind::atomic || !ranges_.empty()) && disputed_.contains(row.key)) {
       const wire::AtomicOperation get{.wants_receipts = receipts_};
-      step.out.send(reader_, wire::AtomicForward{step.request(), round().version, row.key.bytes, get, step.ttl()});
+      step.out.send(reader_, wire::AtomicForward{step.request(), step.view.ring.version(at_.partition), row.key.bytes,
+                                                 get, step.ttl()});
       return Progress::waiting;
     }
     ring::Key key = row.key;
@@ -115,6 +151,7 @@ Progress ScanRequest::advance(Step& step) {
   if (at_.after.bytes.empty()) {
     at_end_ = copies_ || at_.partition.value + 1U == step.view.ring.partitions();
     if (!at_end_) ++at_.partition.value;
+    ++partitions_read_;
   }
   return at_end_ || budget_.full() || budget_.is_late(step) ? finish(step) : Progress::next_stage;
 }

@@ -1,9 +1,10 @@
 #pragma once
 
+#include <deque>
 #include <set>
 #include <vector>
 
-#include "coordinator/page_reader.hpp"
+#include "coordinator/read_ahead.hpp"
 #include "coordinator/scan_cursor.hpp"
 #include "port/event.hpp"
 #include "storage/commands.hpp"
@@ -14,6 +15,7 @@ namespace starling::coordinator {
 /// A page over the whole store, in token order: partition after partition, R replicas of each are
 /// asked for their rows, and what lives in the joined rows is shown. A page ends when it is full,
 /// when half of its time is gone, or with the store; its cursor says where the next one begins.
+/// Where a round takes long, the following partitions are read ahead, as many as the page will probably hold.
 ///
 /// Atomic keys are listed from a majority. Where its rows differ, the highest proposal may never be chosen, so a
 /// replica is asked for a linearizable read of that key. A scan repairs nothing, so rows without values go no further.
@@ -31,6 +33,9 @@ class ScanRequest final : public PageReader {
 
  private:
   Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
+  storage::Scan scan_of(const ScanCursor& from, const ring::Ring& ring) const;
+  Progress take_pages(std::vector<storage::ScanAnswer> pages, NodeId reader, Step& step);
+  void read_ahead(Step& step);
   Progress advance(Step& step);
   Result<> show_register(const storage::ScannedRow& row, Step& step);
   void show_atomic(const ring::Key& key, wire::AtomicResult state);
@@ -58,6 +63,10 @@ class ScanRequest final : public PageReader {
   std::size_t next_row_{};        ///< of `joined_`
   std::set<ring::Key> disputed_;  ///< atomic keys on which the pages differ
   NodeId reader_;                 ///< the peer that reads them
+  Instant round_began_;
+  bool is_far_{};  ///< the last round of its own took long
+  std::uint32_t partitions_read_{};
+  std::deque<std::shared_ptr<PagesAhead>> ahead_;  ///< of consecutive partitions
   std::vector<port::ScanReply::Item> items_;
   port::BackupReply copied_;  ///< in place of `items_`, if it copies
 };

@@ -10,6 +10,7 @@
 #include "coordinator/context_secrets.hpp"
 #include "coordinator/latency_estimate.hpp"
 #include "coordinator/replica_latencies.hpp"
+#include "flow/control.hpp"
 #include "port/outbox.hpp"
 
 namespace starling::coordinator {
@@ -28,6 +29,8 @@ struct LastAck {
   Epoch version;
 };
 
+class InFlight;
+
 /// One reaction of one request: what it may know, and where its effects go.
 struct Step {
   const Config& config;
@@ -36,6 +39,7 @@ struct Step {
   ReadLatency& read_latency;
   ReplicaLatencies& replica_latencies;
   std::map<NodeId, LastAck>& last_acks;
+  InFlight& requests;
   const View& view;
   port::Outbox& out;
   std::uint64_t number{};  ///< of the request: in its tickets and its messages
@@ -47,6 +51,8 @@ struct Step {
   wire::RequestId request() const { return {number}; }
   port::Ticket ticket() const { return {port::Room::coordinator, number}; }
   void wake_after(Duration delay) { wake = std::min(deadline, view.now + delay); }
+  /// Has the request wait at a gate, until its on_turn() is called.
+  void wait_at(flow::Gate& gate, std::uint64_t work) const;
   bool reachable(NodeId node) const { return node == self || view.peers.reachable(node); }
 };
 

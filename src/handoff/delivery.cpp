@@ -7,6 +7,7 @@
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
 #include "causal/visibility.hpp"
+#include "flow/control.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::handoff {
@@ -65,6 +66,7 @@ void Delivery::begin_batch(Step& step) {
 
 void Delivery::offer(Step& step) {
   stage_ = Stage::offered;
+  asked_at_ = step.view.now;
   deadline_ = step.view.now + step.config.patience;
   offer_ = step.next_request();
   step.out.send(target_, wire::HandoffOffer{offer_, owed_});
@@ -83,10 +85,18 @@ void Delivery::on_grant(const wire::HandoffGrant& grant, Step& step) {
   step.out.arm(step.tickets.next(), deadline_);
 }
 
+/// The link idles for two round trips between batches, so on a long one a batch is several windows.
+std::uint32_t Delivery::batch_bytes(const Step& step) const {
+  const std::uint64_t least = step.config.batch_bytes_max;
+  const std::uint32_t stretch = flow::stretch(step.view, target_);
+  const std::uint64_t window = stretch > 1 ? step.view.flow->background_window(target_).value_or(0) : 0;
+  return static_cast<std::uint32_t>(std::clamp(8 * window, least, 2 * least * stretch));
+}
+
 void Delivery::list(std::uint32_t hints_max, Step& step) {
   stage_ = Stage::listing;
   waiting_ = step.store(storage::ListHints{
-      .target = target_, .after = after_, .hints_max = hints_max, .bytes_max = step.config.batch_bytes_max});
+      .target = target_, .after = after_, .hints_max = hints_max, .bytes_max = batch_bytes(step)});
 }
 
 bool Delivery::on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step) {
@@ -103,6 +113,7 @@ bool Delivery::on_storage(port::Ticket ticket, Result<storage::Answer>& answer, 
 
 void Delivery::deliver(storage::ListHintsAnswer page, Step& step) {
   stage_ = Stage::delivering;
+  asked_at_ = step.view.now;
   deadline_ = step.view.now + step.config.patience;
   complete_to_ = std::move(page.complete_to);
   const bool given_up = leaving(step) && !step.view.peers.reachable(target_);
@@ -200,6 +211,8 @@ bool Delivery::on_reply(const wire::MergeReply& reply, Step& step) {
 void Delivery::on_timer(Step& step) {
   if (step.view.now < deadline_) return;
   if (stage_ == Stage::granted) return list(credits_, step);
+  const bool awaits_answer = stage_ == Stage::offered || stage_ == Stage::delivering;
+  if (awaits_answer && !flow::is_overdue(step.view, target_, asked_at_, step.config.patience, step.out)) return;
   if (stage_ == Stage::offered) stage_ = Stage::idle;
   if (stage_ != Stage::delivering) return;
   trouble_ = true;

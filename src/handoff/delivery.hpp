@@ -48,6 +48,7 @@ class Delivery {
 
   void begin_batch(Step& step);
   void offer(Step& step);
+  std::uint32_t batch_bytes(const Step& step) const;
   void list(std::uint32_t hints_max, Step& step);
   void deliver(storage::ListHintsAnswer page, Step& step);
   void discard(std::vector<storage::HintedObject> hints, Step& step);
@@ -66,6 +67,7 @@ class Delivery {
   wire::RequestId offer_;
   std::uint32_t credits_{};
   port::Ticket waiting_;
+  Instant asked_at_;
   Instant deadline_;
   Instant began_;
   Instant next_discard_;

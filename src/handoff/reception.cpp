@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "flow/control.hpp"
 #include "port/rest.hpp"
 
 namespace starling::handoff {
@@ -10,6 +11,7 @@ namespace {
 
 /// Of the time, while a node serves requests: what it was away from is to be on it again soon.
 constexpr int others_share = 2;
+constexpr std::uint32_t far_batches = 4;
 
 }  // namespace
 
@@ -33,6 +35,9 @@ wire::HandoffGrant Reception::grant(NodeId from, const wire::HandoffOffer& offer
   const std::uint32_t free = since < view.now + config_.patience ? config_.credits - granted(view.now) : 0;
   const auto credits = static_cast<std::uint32_t>(std::min<std::uint64_t>({offer.hints, config_.batch, free}));
   if (credits == 0) return {.request = offer.request};
+  // A distant sender spends its turn on round trips. Flow control keeps its larger batches behind the clients.
+  if (const std::uint32_t stretch = flow::stretch(view, from); stretch > 1)
+    return {offer.request, far_batches * stretch * config_.batch};
   grants_[from] = {credits, since, since + config_.patience};
   if (!view.quiet()) next_turn_ = since + turn_ + port::rest_after(turn_, others_share);
   return {offer.request, credits, since - view.now};

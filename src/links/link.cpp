@@ -27,7 +27,9 @@ constexpr std::size_t announced_keys_bytes_max = 256;
 /// The standard Ethernet MTU.
 constexpr std::size_t full_packet_bytes = 1500;
 constexpr Duration full_packet_period = 1s;
+/// A large frame has this long for each further `frame_progress_bytes`.
 constexpr Duration frame_timeout = 30s;
+constexpr std::size_t frame_progress_bytes = 256 * 1024;
 constexpr Duration close_timeout = 2s;
 /// Two of the largest frames.
 constexpr std::size_t output_bytes_max = 128 * 1024 * 1024;
@@ -205,10 +207,11 @@ void Link::on_bytes(BytesView bytes) {
   keepalive_.on_bytes();
   if (refused_) return;
   if (!up_ && reader_.buffered() == 0) speaker_ = wire::recognise(bytes);
-  const bool between_frames = reader_.buffered() == 0;
+  const std::size_t buffered = reader_.buffered();
   reader_.feed(bytes);
   const Instant now = driver_.now();
-  if (between_frames && up_) waiting_since_ = now;
+  const bool has_advanced = reader_.buffered() / frame_progress_bytes > buffered / frame_progress_bytes;
+  if (up_ && !closing_ && (buffered == 0 || has_advanced)) waiting_since_ = now;
   while (!refused_) {
     auto body = reader_.next();
     if (!body) return refuse(body.error());

@@ -94,6 +94,7 @@ void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
 }
 
 void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
+  flow.on_peer_lost(node);
   handoff.on_peer_lost(node);
   transfer.on_peer_lost(node);
   repair.on_peer_lost(node);
@@ -134,6 +135,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   policy_age.poll(*this, now, out);
   last_backup.poll(view(now), out);
   atomic.poll(view(now), out);
+  flow.poll(view(now), out);
   slow_disks.tick(view(now), membership, tickets, out);
   save_addresses(out);
   schedule_poll(now, out);

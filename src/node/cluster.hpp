@@ -6,6 +6,7 @@
 
 #include "atomic/service.hpp"
 #include "coordinator/coordinator.hpp"
+#include "flow/control.hpp"
 #include "handoff/handoff.hpp"
 #include "membership/membership.hpp"
 #include "node/change_requests.hpp"
@@ -58,7 +59,8 @@ struct Cluster {
             &slow_disks.members(),
             clock.time(),
             votes.admitted(),
-            votes.incarnation() != 0};
+            votes.incarnation() != 0,
+            &flow};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
@@ -98,6 +100,7 @@ struct Cluster {
   topology::Register& votes;
   recovery::Recovering& recovering;
 
+  mutable flow::Control flow{boot.node};  ///< outlives the modules, which hold reservations
   topology::RingBook book;
   topology::VoterWatch voters{boot.node, votes, book};
   topology::Joiners joiners;

@@ -1,5 +1,6 @@
 #include "node/events.hpp"
 
+#include "node/admission.hpp"
 #include "node/inquiries.hpp"
 #include "node/messages.hpp"
 #include "port/asker.hpp"
@@ -45,7 +46,8 @@ bool is_routine(const port::Event& event) {
   };
   const wire::Message& message = arrived->message;
   return std::holds_alternative<wire::ReadRequest>(message) || std::holds_alternative<wire::MergeRequest>(message) ||
-         std::holds_alternative<wire::ScanRequest>(message) ||
+         std::holds_alternative<wire::ScanRequest>(message) || std::holds_alternative<wire::FlowMark>(message) ||
+         std::holds_alternative<wire::FlowAck>(message) ||
          is_for_coordinator(std::get_if<wire::ScanReply>(&message)) ||
          is_for_coordinator(std::get_if<wire::ReadReply>(&message)) ||
          is_for_coordinator(std::get_if<wire::MergeReply>(&message)) || is_atomic_round(message);
@@ -57,8 +59,17 @@ bool EventDispatch::is_held_back(Event& event) const {
                                                               rooms.config.large_rate, rooms.tickets, now, out});
 }
 
+template <class Event>
+void EventDispatch::admit(Event&& event) const {
+  if (!rooms.cluster || !must_wait(event, rooms.cluster->flow, now, out)) return begin(std::move(event));
+  const auto resume = [&node = rooms](Event&& held, Instant later, port::Outbox& effects) {
+    EventDispatch{node, later, effects}.begin(std::move(held));
+  };
+  hold(std::move(event), rooms.config.timeout, rooms.cluster->flow, now, resume);
+}
+
 void EventDispatch::operator()(port::MessageArrived&& event) {
-  if (!is_held_back(event)) begin(std::move(event));
+  if (!is_held_back(event)) admit(std::move(event));
 }
 
 void EventDispatch::begin(port::MessageArrived&& event) const {
@@ -85,7 +96,7 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
     case port::Room::topology: return rooms.founding.on_timer(event.ticket, now, out);
     case port::Room::node:
       if (auto held = rooms.chunk_pace.on_timer(event.ticket))
-        return std::visit([this](auto& due) { begin(std::move(due)); }, *held);
+        return std::visit([this](auto& due) { admit(std::move(due)); }, *held);
       return rooms.on_node_timer(event.ticket, now, out);
     default:
       if (rooms.cluster) on_timer(*rooms.cluster, event.ticket);
@@ -96,6 +107,7 @@ void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
   switch (ticket.room) {
     case port::Room::coordinator: return cluster.coordinator.on_timer(ticket.number, cluster.view(now), out);
     case port::Room::atomic: return cluster.atomic.on_timer(ticket.number, cluster.view(now), out);
+    case port::Room::flow: return cluster.flow.on_timer(ticket, cluster.view(now), out);
     case port::Room::handoff: return cluster.handoff.on_timer(ticket, cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_timer(ticket, cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_timer(ticket, cluster.view(now), out);
@@ -111,6 +123,8 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   rooms.disk.on_stored(event.ticket, event.answer, rooms.tickets, now, out);
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
+  if (rooms.cluster && !(event.answer && std::holds_alternative<storage::UnsyncedPut>(*event.answer)))
+    rooms.cluster->flow.on_stored(event.ticket, now);
   if (rooms.cluster && event.answer)
     for_each_collection(*event.answer, [&](Token collection) {
       rooms.cluster->replica.on_items_changed(collection, out);
@@ -156,7 +170,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
 }
 
 void EventDispatch::operator()(port::ClientAsked&& event) {
-  if (!is_held_back(event)) begin(std::move(event));
+  if (!is_held_back(event)) admit(std::move(event));
 }
 
 void EventDispatch::begin(port::ClientAsked&& event) const {

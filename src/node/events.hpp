@@ -26,6 +26,9 @@ struct EventDispatch {
  private:
   template <class Event>
   bool is_held_back(Event& event) const;
+  /// Begins the event, or lets it wait at a gate.
+  template <class Event>
+  void admit(Event&& event) const;
   void begin(port::MessageArrived&& event) const;
   void begin(port::ClientAsked&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;

@@ -60,6 +60,8 @@ struct MessagesWithoutRing : CommonMessages {
   void operator()(const wire::AtomicPrepare& message) const { refuse<wire::AtomicPromise>(message.request); }
   void operator()(const wire::AtomicAccept& message) const { refuse<wire::AtomicAccepted>(message.request); }
 
+  void operator()(const wire::FlowMark& mark) const { out.send(from, wire::FlowAck{mark.number, true}); }
+
   /// All else is about a ring.
   template <class Message>
   void operator()(const Message&) const {}
@@ -164,8 +166,8 @@ struct ClusterMessages : CommonMessages {
     cluster.clock.on_message(from, message, cluster.view(now));
     cluster.policy_age.on_reply(cluster, from, message, now);
   }
-  void operator()(wire::FlowMark&&) {}
-  void operator()(wire::FlowAck&&) {}
+  void operator()(wire::FlowMark&& message) { cluster.flow.on_message(from, message, now, out); }
+  void operator()(wire::FlowAck&& message) { cluster.flow.on_message(from, message, now); }
   void operator()(wire::BackupReport&& message) { cluster.last_backup.adopt(message, out); }
   void operator()(wire::CommitLatency&& message) { cluster.slow_disks.on_message(from, message, now, out); }
 

@@ -102,7 +102,9 @@ void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
   const bool routine = rooms_->life == Rooms::Life::ready && is_routine(event);
   rooms_->update_time(now, out);
   std::visit(EventDispatch{*rooms_, now, out}, std::move(event));
-  if (routine)
+  const auto& cluster = rooms_->cluster;
+  const bool has_resumed = cluster && cluster->flow.advance(effects_before, cluster->view(now), out);
+  if (routine && !has_resumed)
     rooms_->see_to_requests(effects_before, now, out);
   else
     rooms_->after_step(effects_before, now, out);

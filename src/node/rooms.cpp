@@ -120,7 +120,8 @@ void Rooms::stop(Instant now, port::Outbox& out) {
 
 void Rooms::finish_stop(Instant now, port::Outbox& out) {
   const bool idle =
-      !cluster || (cluster->coordinator.idle() && cluster->atomic.idle() && cluster->replica.in_flight() == 0);
+      !cluster || (cluster->coordinator.idle() && cluster->atomic.idle() && cluster->replica.in_flight() == 0 &&
+                   cluster->flow.idle());
   if (now < stop_deadline_ && !(idle && chunk_pace.idle() && membership.departed())) return;
   life = Life::halted;
   out.add(port::Halt{.failed = false, .why = {}});

@@ -29,6 +29,7 @@ enum class Room : std::uint8_t {
   change,
   transfer,
   atomic,
+  flow,
 };
 struct Ticket {
   Room room{};

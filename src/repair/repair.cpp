@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "flow/control.hpp"
 #include "port/asker.hpp"
 
 namespace starling::repair {
@@ -24,7 +25,7 @@ Repair::Repair(Config config, const storage::BootRecord& boot, const transfer::T
       transfer_(transfer),
       last_request_(port::first_request(port::Room::repair, random.next())),
       looks_(self_, random.fork()),
-      pull_({Pull::Purpose::gap, config.page_bytes, config.page_bytes, config.patience}),
+      pulls_(flow::stretch_max, Pull({Pull::Purpose::gap, config.page_bytes, config.page_bytes, config.patience})),
       backoff_(config.settle, config.interval, random.fork()),
       hints_(config.interval / 2),
       pace_(config.rate),
@@ -85,7 +86,8 @@ void Repair::on_peer_lost(NodeId peer) {
   hints_.forget(peer);
   resync_.on_peer_lost(peer);
   std::erase_if(to_pull_, [&](const auto& entry) { return entry.first.first == peer; });
-  if (pull_.peer() == peer) pull_.give_up();
+  for (Pull& pull : pulls_)
+    if (pull.peer() == peer) pull.give_up();
   std::erase_if(to_descend_, [&](const Share& share) { return share.first == peer; });
   if (descent_.share().first == peer) descent_.give_up();
   if (exchange_.share().first == peer) exchange_.give_up();
@@ -146,9 +148,10 @@ void Repair::on_timer(port::Ticket ticket, const View& view, port::Outbox& out) 
 void Repair::do_what_is_due(Step& step) {
   looks_.on_timer(step);
   gaps_.on_timer(step);
-  if (const auto due = pull_.due(pace_); due && *due <= step.view.now) {
-    pull_.on_timer(pace_, step);
-    if (pull_.idle()) heed(Pull::Progress::failed, step);
+  for (Pull& pull : pulls_) {
+    if (const auto due = pull.due(pace_); !due || *due > step.view.now) continue;
+    pull.on_timer(pace_, step);
+    if (pull.idle()) heed(pull.share(), Pull::Progress::failed, step);
   }
   descent_.on_timer(step);
   if (const auto due = exchange_.due(pace_); due && *due <= step.view.now) exchange_.on_timer(pace_, step);
@@ -175,7 +178,7 @@ void Repair::on_storage(port::Ticket ticket, Result<storage::Answer> answer, con
   } else if (responder_.on_storage(ticket, answer, now)) {
     if (auto agreed = responder_.take_agreed()) heed(*std::move(agreed), now);
   } else {
-    heed(pull_.on_storage(ticket, answer, pace_, now), now);
+    for (Pull& pull : pulls_) heed(pull.share(), pull.on_storage(ticket, answer, pace_, now), now);
   }
   go_on(now);
 }
@@ -199,9 +202,11 @@ void Repair::on_message(NodeId from, wire::PullReply& reply, const View& view, p
   Step now = step(view, out);
   if (resync_.on_reply(from, reply, pace_, now)) return go_on(now);
   const std::uint64_t bytes = transfer::bytes_of(reply);
-  const Pull::Progress progress = pull_.on_reply(from, reply, pace_, now);
-  if (progress != Pull::Progress::not_mine) account(pull_.share(), {.fetched = bytes});
-  heed(progress, now);
+  for (Pull& pull : pulls_) {
+    const Pull::Progress progress = pull.on_reply(from, reply, pace_, now);
+    if (progress != Pull::Progress::not_mine) account(pull.share(), {.fetched = bytes});
+    heed(pull.share(), progress, now);
+  }
   go_on(now);
 }
 
@@ -249,12 +254,22 @@ void Repair::account(Share share, Exchange::Traffic traffic) {
   view.bytes_pushed += traffic.sent;
 }
 
-/// One pull, and one exchange, at a time. A pull finds out at its beginning what hints have brought meanwhile.
+/// One exchange at a time, and one pull unless its peer is far away. A pull finds out at its beginning what hints and
+/// earlier pulls have brought meanwhile, so those of one partition follow each other.
 void Repair::begin_next(Step& step) {
-  while (pull_.idle() && !to_pull_.empty() && !hints_.until(step.view.now)) {
-    auto next = to_pull_.extract(to_pull_.begin());
-    if (resync_.covers(next.key().second)) continue;
-    if (step.view.peers.reachable(next.key().first)) pull_.begin(next.key(), std::move(next.mapped()), step);
+  for (auto next = to_pull_.begin(); next != to_pull_.end() && !hints_.until(step.view.now);) {
+    const auto [peer, partition] = next->first;
+    const auto lanes = std::span(pulls_).first(flow::stretch(step.view, peer));
+    const auto lane = std::ranges::find_if(lanes, &Pull::idle);
+    if (lane == lanes.end()) break;
+    const auto entry = next++;
+    const auto has_it = [&, wanted = partition](const Pull& pull) {
+      return !pull.idle() && pull.share().second == wanted;
+    };
+    if (std::ranges::any_of(pulls_, has_it)) continue;
+    if (!resync_.covers(partition) && step.view.peers.reachable(peer))
+      lane->begin(entry->first, std::move(entry->second), step);
+    to_pull_.erase(entry);
   }
   if (descent_.idle() && exchange_.idle() && !to_descend_.empty())
     descent_.begin(to_descend_.extract(to_descend_.begin()).value(), step);
@@ -275,9 +290,10 @@ void Repair::go_on(Step& step) {
   resync_.advance(pace_, step);
   Instant wake = next_survey_;
   const auto hints_over = to_pull_.empty() ? std::nullopt : hints_.until(step.view.now);
-  for (const auto due : {hints_over, looks_.due(), gaps_.due(), pull_.due(pace_), descent_.due(), exchange_.due(pace_),
+  for (const auto due : {hints_over, looks_.due(), gaps_.due(), descent_.due(), exchange_.due(pace_),
                          trees_.due(), scrub_.due(), resync_.due(pace_)})
     if (due) wake = std::min(wake, *due);
+  for (const Pull& pull : pulls_) wake = std::min(wake, pull.due(pace_).value_or(wake));
   if (armed_for_ && *armed_for_ <= wake) return;
   armed_for_ = wake;
   timer_ = tickets_.next();
@@ -322,8 +338,10 @@ Status Repair::status(const View& view) const {
       if (replica != self_ && (!known || !known->watermark || known->differs)) waiting.for_whom.push_back(replica);
     }
   }
-  status.rows_pulled = pull_.rows();
-  status.bytes_pulled = pull_.bytes();
+  for (const Pull& pull : pulls_) {
+    status.rows_pulled += pull.rows();
+    status.bytes_pulled += pull.bytes();
+  }
   status.bytes_pushed = transfer_.bytes_sent() + exchange_.bytes_sent();
   status.tombstones_reaped = reaper_.reaped();
   return status;

@@ -108,7 +108,7 @@ class Repair {
   void heed(Gaps::Result gaps, Step& step);
   /// At a first look: the second is to be then.
   void note_gap(Share share, causal::Seen theirs, Instant second_look);
-  void heed(transfer::Pull::Progress progress, Step& step);
+  void heed(const Share& share, transfer::Pull::Progress progress, Step& step);
   void take_views(NodeId from, const wire::RepairViews& views, Step& step);
   void heed_descent(Step& step);
   void keep_up(const storage::SurveyAnswer& ours, Step& step);
@@ -128,7 +128,7 @@ class Repair {
   Looks looks_;
   Gaps gaps_;
   std::map<Share, causal::Seen> to_pull_;
-  transfer::Pull pull_;
+  std::vector<transfer::Pull> pulls_;
   Backoff backoff_;
   HintFlows hints_;
   std::set<Share> to_descend_;

@@ -70,8 +70,7 @@ void Repair::heed(Gaps::Result gaps, Step& step) {
   for (auto& [share, theirs] : gaps.lacking) to_pull_.insert_or_assign(share, std::move(theirs));
 }
 
-void Repair::heed(Pull::Progress progress, Step& step) {
-  const Share& share = pull_.share();
+void Repair::heed(const Share& share, Pull::Progress progress, Step& step) {
   if (progress == Pull::Progress::failed) looks_.at_latest(share.first, backoff_.fail(share, step.view.now));
   if (progress != Pull::Progress::done) return;
   backoff_.succeed(share);

@@ -1,5 +1,7 @@
 #include "repair/resync.hpp"
 
+#include "flow/control.hpp"
+
 namespace starling::repair {
 namespace {
 
@@ -10,7 +12,7 @@ constexpr Duration resync_retry = 500ms;
 void Resync::begin(Purpose purpose, std::set<PartitionId> partitions, const Config& config) {
   *this = {};
   purpose_ = purpose;
-  pull_ = transfer::Pull({purpose, config.page_bytes, config.page_bytes, config.patience});
+  lanes_.assign(flow::stretch_max, {transfer::Pull({purpose, config.page_bytes, config.page_bytes, config.patience})});
   wanted_ = std::move(partitions);
 }
 
@@ -28,45 +30,65 @@ Resync::Attempt Resync::plan(PartitionId partition, const Step& step) const {
 }
 
 void Resync::advance(transfer::Pace& pace, Step& step) {
-  if (const auto at = pull_.due(pace); at && *at <= step.view.now) pull_.on_timer(pace, step);
-  if (!attempt_ && !idle() && step.view.now >= next_round_) attempt_ = plan(*wanted_.begin(), step);
-  while (attempt_ && pull_.idle()) {
-    const PartitionId partition = attempt_->partition;
-    if (!attempt_->untried.empty()) {
-      pull_.begin({attempt_->untried.back(), partition}, std::nullopt, step);
-      return attempt_->untried.pop_back();
+  if (idle()) return;
+  const auto is_busy = [](const Lane& lane) { return lane.attempt.has_value(); };
+  if (std::ranges::none_of(lanes_, is_busy) && step.view.now >= next_round_) round_ = wanted_;
+  for (std::size_t index = 0; index < lanes_.size(); ++index) {
+    Lane& lane = lanes_[index];
+    if (const auto at = lane.pull.due(pace); at && *at <= step.view.now) lane.pull.on_timer(pace, step);
+    advance(lane, step);
+    while (!lane.attempt && index < open_lanes_ && !round_.empty()) {
+      lane.attempt = plan(round_.extract(round_.begin()).value(), step);
+      advance(lane, step);
     }
-    if (attempt_->unanswered.empty() || attempt_->has_complete_source)
-      done_.push_back(wanted_.extract(partition).value());
-    attempt_.reset();
-    next_round_ = step.view.now + resync_retry;
-    if (const auto next = wanted_.upper_bound(partition); next != wanted_.end()) attempt_ = plan(*next, step);
   }
+}
+
+void Resync::advance(Lane& lane, Step& step) {
+  if (!lane.attempt || !lane.pull.idle()) return;
+  Attempt& attempt = *lane.attempt;
+  if (!attempt.untried.empty()) {
+    open_lanes_ = std::max<std::size_t>(open_lanes_, flow::stretch(step.view, attempt.untried.back()));
+    lane.pull.begin({attempt.untried.back(), attempt.partition}, std::nullopt, step);
+    return attempt.untried.pop_back();
+  }
+  if (attempt.unanswered.empty() || attempt.has_complete_source)
+    done_.push_back(wanted_.extract(attempt.partition).value());
+  lane.attempt.reset();
+  next_round_ = step.view.now + resync_retry;
 }
 
 std::optional<Instant> Resync::due(const transfer::Pace& pace) const {
   if (idle()) return std::nullopt;
-  return pull_.idle() ? next_round_ : pull_.due(pace);
+  if (std::ranges::all_of(lanes_, &transfer::Pull::idle, &Lane::pull)) return next_round_;
+  std::optional<Instant> due;
+  for (const Lane& lane : lanes_)
+    if (const auto at = lane.pull.due(pace)) due = std::min(*at, due.value_or(*at));
+  return due;
 }
 
 void Resync::on_peer_lost(NodeId peer) {
-  if (pull_.peer() == peer) pull_.give_up();
+  for (Lane& lane : lanes_)
+    if (lane.pull.peer() == peer) lane.pull.give_up();
 }
 
 bool Resync::on_storage(port::Ticket ticket, Result<storage::Answer>& answer, transfer::Pace& pace, Step& step) {
-  return record(pull_.on_storage(ticket, answer, pace, step));
+  return std::ranges::any_of(
+      lanes_, [&](Lane& lane) { return record(lane, lane.pull.on_storage(ticket, answer, pace, step)); });
 }
 
 bool Resync::on_reply(NodeId from, wire::PullReply& reply, transfer::Pace& pace, Step& step) {
-  if (!record(pull_.on_reply(from, reply, pace, step))) return false;
-  if (reply.stale && purpose_ == Purpose::resync) attempt_->unanswered.erase(from);  // or both would wait forever
-  return true;
+  return std::ranges::any_of(lanes_, [&](Lane& lane) {
+    if (!record(lane, lane.pull.on_reply(from, reply, pace, step))) return false;
+    if (reply.stale && purpose_ == Purpose::resync) lane.attempt->unanswered.erase(from);  // or both would wait forever
+    return true;
+  });
 }
 
-bool Resync::record(transfer::Pull::Progress progress) {
+bool Resync::record(Lane& lane, transfer::Pull::Progress progress) const {
   if (progress == transfer::Pull::Progress::done) {
-    attempt_->unanswered.erase(pull_.peer());
-    attempt_->has_complete_source |= purpose_ == Purpose::resync && pull_.old_keys_listed();
+    lane.attempt->unanswered.erase(lane.pull.peer());
+    lane.attempt->has_complete_source |= purpose_ == Purpose::resync && lane.pull.old_keys_listed();
   }
   return progress != transfer::Pull::Progress::not_mine;
 }

@@ -10,7 +10,7 @@
 
 namespace starling::repair {
 
-/// Pulls a set of partitions from their other replicas, one after the other, until each is done:
+/// Pulls a set of partitions from their other replicas, several at a time if those are far away, until each is done:
 ///
 /// - A barrier is done when every unfenced replica has been pulled.
 /// - A resync tries every replica, and needs one that has lost nothing. If none is left, it needs an answer from all.
@@ -42,14 +42,21 @@ class Resync {
     bool has_complete_source{};
   };
 
+  struct Lane {
+    transfer::Pull pull;
+    std::optional<Attempt> attempt{};
+  };
+
   Attempt plan(PartitionId partition, const Step& step) const;
-  bool record(transfer::Pull::Progress progress);
+  void advance(Lane& lane, Step& step);
+  bool record(Lane& lane, transfer::Pull::Progress progress) const;
 
   Purpose purpose_{};
-  transfer::Pull pull_{transfer::Pull::Manner{}};
+  std::vector<Lane> lanes_;
   std::set<PartitionId> wanted_;
+  std::set<PartitionId> round_;  ///< those that the present round has not begun
   std::vector<PartitionId> done_;
-  std::optional<Attempt> attempt_;
+  std::size_t open_lanes_{1};
   Instant next_round_;
 };
 

@@ -15,6 +15,9 @@ namespace starling::replica {
 
 namespace {
 
+/// From this size on, a reply waits for space on its link.
+constexpr std::size_t large_reply_bytes = 1024;
+
 void report_malformed(NodeId from, const Error& error, port::Outbox& out) {
   if (error.code != ErrorCode::malformed) return;
   out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, error.message);
@@ -82,7 +85,8 @@ SenderRing Replica::on_message(NodeId from, wire::ReadRequest request, const rin
   const Waiting waiting{request.full ? Kind::read_in_full : Kind::read_digest, from, request.request, now + request.ttl,
                         bytes};
   if (request.full)
-    out.store(wait_for_storage(waiting), storage::Get{request.partition, std::move(*key), request.write_id});
+    out.store(wait_for_storage(waiting),
+              storage::Get{request.partition, std::move(*key), request.write_id, request.outline});
   else
     out.store(wait_for_storage(waiting), storage::GetDigest{request.partition, std::move(*key), request.write_id});
   return SenderRing::known;
@@ -204,12 +208,17 @@ void Replica::on_storage(std::uint64_t number, Result<storage::Answer>&& answer,
   if (now >= waiting.deadline) return out.notice(port::NoticeKind::work_expired);
   if (!answer && (waiting.kind == Kind::merge || waiting.kind == Kind::payload))
     report_malformed(waiting.from, answer.error(), out);
+  const auto send_rows = [&](auto reply) {
+    out.send(waiting.from, std::move(reply));
+    auto& sent = std::get<port::SendMessage>(out.effects().back());
+    if (wire::object_bytes(sent.message) >= large_reply_bytes) sent.deadline = waiting.deadline;
+  };
   switch (waiting.kind) {
-    case Kind::read_in_full: return out.send(waiting.from, full_reply(waiting.request, std::move(answer)));
+    case Kind::read_in_full: return send_rows(full_reply(waiting.request, std::move(answer)));
     case Kind::read_digest: return out.send(waiting.from, digest_reply(waiting.request, std::move(answer)));
     case Kind::merge: return out.send(waiting.from, merge_reply(waiting.request, std::move(answer)));
     case Kind::payload: return out.send(waiting.from, payload_reply(waiting.request, std::move(answer)));
-    case Kind::scan: return out.send(waiting.from, scan_reply(waiting.request, std::move(answer)));
+    case Kind::scan: return send_rows(scan_reply(waiting.request, std::move(answer)));
     case Kind::bucket_sizes:
       return out.send(waiting.from, port::bucket_sizes_reply(waiting.request, std::move(answer)));
   }

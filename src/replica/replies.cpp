@@ -33,7 +33,8 @@ wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& an
           .remembered_ms = got.write.remembered_ms,
           .reaped_ms = got.write.reaped_ms,
           .received_ms = got.write.received_ms,
-.unreceived = std::move(got.write.unreceived)};
+          .unreceived = std::move(got.write.unreceived),
+          .is_outline = got.is_outline};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

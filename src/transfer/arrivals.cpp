@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "flow/control.hpp"
 #include "transfer/fed_together.hpp"
 
 namespace starling::transfer {
@@ -106,7 +107,9 @@ bool Arrivals::is_on_a_lane(PartitionId partition) const {
 void Arrivals::go_on(Step& step) {
   if (open_.empty()) return;
   auto next = open_.begin();
-  for (Lane& lane : std::span(lanes_).first(step.view.quiet() ? lanes : busy_lanes)) {
+  const NodeId some_source = source_of(*next, expected_.at(*next), step.view).value_or(NodeId());
+  const std::size_t open_lanes = step.view.quiet() ? lanes : busy_lanes * flow::stretch(step.view, some_source);
+  for (Lane& lane : std::span(lanes_).first(std::min(open_lanes, lanes))) {
     if (lane.partition) continue;
     for (; next != open_.end(); ++next)
       if (const auto source = source_of(*next, expected_.at(*next), step.view)) {

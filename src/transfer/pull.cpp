@@ -6,6 +6,7 @@
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
+#include "flow/control.hpp"
 
 namespace starling::transfer {
 
@@ -46,13 +47,16 @@ std::optional<Instant> Pull::due(const Pace& pace) const {
 
 void Pull::on_timer(Pace& pace, port::Step& step) {
   if (stage_ == Stage::pausing) return ask(pace, step);
-  if (stage_ == Stage::asked && step.view.now >= deadline_) give_up();
+  if (stage_ != Stage::asked || step.view.now < deadline_) return;
+  if (flow::is_overdue(step.view, share_.first, asked_at_, manner_.patience, step.out)) return give_up();
+  deadline_ = step.view.now + manner_.patience / 8;
 }
 
 void Pull::ask(Pace& pace, port::Step& step) {
   stage_ = Stage::pausing;
   if (step.view.now < pace.free_at()) return;
   stage_ = Stage::asked;
+  asked_at_ = step.view.now;
   deadline_ = step.view.now + manner_.patience;
   request_ = step.next_request();
   step.out.send(share_.first, wire::PullRequest{.request = request_,
@@ -70,7 +74,10 @@ void Pull::ask(Pace& pace, port::Step& step) {
 
 std::uint32_t Pull::next_page_bytes(const port::Step& step) {
   gives_way_ = !step.view.quiet() || source_is_busy_;
-  return step.view.quiet() ? manner_.quiet_page_bytes : manner_.page_bytes;
+  const std::uint32_t wanted =
+      (step.view.quiet() ? manner_.quiet_page_bytes : manner_.page_bytes) * flow::stretch(step.view, share_.first);
+  if (step.view.flow == nullptr) return wanted;
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted, step.view.flow->disk().window.size()));
 }
 
 Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, port::Step& step) {

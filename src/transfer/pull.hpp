@@ -88,7 +88,8 @@ class Pull {
   bool gives_way_{};  ///< to those who asked something of this node or the source when the page was asked for
   bool source_is_busy_{};
   Instant merging_since_;
-  Instant deadline_;
+  Instant asked_at_;
+  Instant deadline_;  ///< from then on the answer may be overdue
   std::uint64_t rows_{};
   std::uint64_t bytes_{};
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "causal/codec.hpp"
+#include "flow/control.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::transfer {
@@ -14,6 +15,14 @@ constexpr std::uint32_t page_rows_max = 10'000;
 constexpr std::uint32_t page_bytes_max = 1024 * 1024;
 /// While others have asked something of this node: the node that pulls does not know of them.
 constexpr std::uint32_t busy_page_bytes_max = 64 * 1024;
+
+/// A page takes a quarter of the link's window at most, so that requests can pass between two.
+std::uint32_t page_bytes_for(NodeId peer, const port::View& view) {
+  constexpr std::uint64_t page_bytes_min = 32 * 1024;
+  const std::uint64_t bytes = view.quiet() ? page_bytes_max : busy_page_bytes_max * flow::stretch(view, peer);
+  const auto window = view.flow != nullptr ? view.flow->background_window(peer) : std::nullopt;
+  return static_cast<std::uint32_t>(window ? std::clamp(*window / 4, page_bytes_min, bytes) : bytes);
+}
 
 /// A recovering replica waits for all others, and so does a newcomer for it. Where one of them is removed because it is
 /// dead, nothing better will come than what is left.
@@ -48,7 +57,7 @@ void Source::on_message(NodeId from, wire::PullRequest pull, Step& step) {
       .seen = *std::move(seen),
       .after = *std::move(after),
       .rows_max = page_rows_max,
-      .bytes_max = std::min(pull.bytes_max, step.view.quiet() ? page_bytes_max : busy_page_bytes_max),
+      .bytes_max = std::min(pull.bytes_max, page_bytes_for(from, step.view)),
       .whole = pull.whole && !replaces_the_dead(pull.partition, step.view),
       .lists_held = pull.lists_held,
       .stale_before = pull.stale_before};

@@ -24,9 +24,10 @@ from together import check_together
 BASE = {"base"}
 VALUES = BASE | {"causal", "ring", "storage"}
 PORT = VALUES | {"wire", "port"}
+FLOW = PORT | {"flow"}
 PROTOCOL = {"membership", "topology", "coordinator", "replica", "handoff", "transfer", "repair", "recovery",
             "atomic"}
-NODE = PORT | PROTOCOL | {"node"}
+NODE = FLOW | PROTOCOL | {"node"}
 MAY_INCLUDE = {
     "base": BASE,
     "causal": BASE | {"causal"},
@@ -35,10 +36,11 @@ MAY_INCLUDE = {
     "wire": VALUES | {"wire"},
     "port": PORT,
     "redis": BASE | {"ring", "wire", "redis"},
-    **{room: PORT | {room} for room in PROTOCOL},
-    "repair": PORT | {"transfer", "repair"},
-    "atomic": PORT | {"redis", "atomic"},
-    "coordinator": PORT | {"atomic", "coordinator"},
+    "flow": FLOW,
+    **{room: FLOW | {room} for room in PROTOCOL},
+    "repair": FLOW | {"transfer", "repair"},
+    "atomic": FLOW | {"redis", "atomic"},
+    "coordinator": FLOW | {"atomic", "coordinator"},
     "node": NODE,
     "protocol": {"protocol"},
     "gateway": PORT | {"protocol", "redis", "gateway"},
@@ -83,7 +85,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
 ]
 
 CORE = ("base", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
-        "transfer", "repair", "recovery", "atomic", "node", "gateway", "links", "redis")
+        "transfer", "repair", "recovery", "atomic", "node", "gateway", "links", "redis", "flow")
 CORE_FORBIDDEN = [
     (r"\b(steady_clock|system_clock|high_resolution_clock|clock_gettime|gettimeofday)\b", "a clock in the core"),
     (r"#include <(thread|mutex|condition_variable|atomic|future|shared_mutex)>", "threads in the core"),

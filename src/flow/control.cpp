@@ -1,0 +1,325 @@
+#include "flow/control.hpp"
+
+#include <fmt/format.h>
+
+#include "base/planted.hpp"
+
+namespace starling::flow {
+namespace {
+
+constexpr std::uint64_t KiB = 1024;
+constexpr Window::Limits loop_limits{.min = 32, .initial = 1024, .max = 16'384, .delay = 25ms};
+constexpr Window::Limits disk_limits{.min = 64 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 100ms};
+constexpr Window::Limits peer_limits{.min = 32 * KiB, .initial = 256 * KiB, .max = 32 * KiB * KiB, .delay = 100ms};
+
+/// How soon late work is refused. The timer runs only while something waits.
+constexpr Duration shed_period = 20ms;
+/// The other timers are the marks of the event loop.
+constexpr port::Ticket shed_timer{port::Room::flow, 0};
+constexpr Duration mark_period = 1s;
+constexpr Duration probe_period = 50ms;
+constexpr Duration lag_max = 500ms;
+constexpr Duration overload_shown_for = 10s;
+
+struct Cause {
+  port::NoticeKind notice;
+  const char* message;
+};
+
+Cause cause_of(Resource resource) {
+  using enum port::NoticeKind;
+  switch (resource) {
+    case Resource::cpu: return {shed_for_cpu, "this node's CPU"};
+    case Resource::disk: return {shed_for_disk, "the disk of a replica"};
+    case Resource::link: return {shed_for_link, "the link to a replica"};
+    case Resource::replica: break;
+  }
+  return {shed_for_replica, "the disk of another replica"};
+}
+
+}  // namespace
+
+Reservation& Reservation::operator=(Reservation&& other) noexcept {
+  release();
+  work_ = other.work_;
+  windows_ = other.windows_;
+  count_ = std::exchange(other.count_, 0);
+  return *this;
+}
+
+void Reservation::add(Window& window) {
+  if (count_ == windows_.size()) return;
+  window.reserve(work_);
+  windows_[count_++] = &window;
+}
+
+void Reservation::release() {
+  while (count_ > 0) windows_[--count_]->release(work_);
+}
+
+Control::Peer::Peer() : link(Resource::link, peer_limits), replica(Resource::replica, peer_limits) {}
+
+Control::Control(NodeId self) : self_(self), loop_(Resource::cpu, loop_limits), disk_(Resource::disk, disk_limits) {}
+
+// --- Measuring ---
+
+void Control::on_request(Instant now, port::Outbox& out) {
+  loop_.window.on_sent(1);
+  if (!loop_.window.wants_mark()) return;
+  loop_.window.mark(++last_mark_, now);
+  out.arm({port::Room::flow, last_mark_}, now);  // it elapses when the loop has done all that is ready now
+}
+
+void Control::account(std::size_t first, const port::View& view, port::Outbox& out) {
+  auto& effects = out.effects();
+  for (std::size_t index = first; index < effects.size(); ++index) {
+    if (const auto* store = std::get_if<port::Store>(&effects[index]))
+      account(*store, view.now);
+    else if (auto* send = std::get_if<port::SendMessage>(&effects[index]); send && account(*send, view, out))
+      effects.erase(effects.begin() + static_cast<std::ptrdiff_t>(index--));
+  }
+}
+
+void Control::account(const port::Store& store, Instant now) {
+  const std::uint64_t work = work_of(store.command);
+  if (work == 0) return;
+  disk_.window.on_sent(work);
+  if (disk_.window.has_mark() && !disk_.window.wants_mark()) return;
+  disk_.window.mark(++last_mark_, now);
+  disk_marks_.push_back({store.ticket, last_mark_});
+}
+
+void Control::on_stored(port::Ticket ticket, Instant now) {
+  const auto is_answered = [&](const DiskMark& mark) { return mark.ticket == ticket && !mark.done; };
+  const auto mark = std::ranges::find_if(disk_marks_, is_answered);
+  if (mark == disk_marks_.end()) return;
+  mark->done = true;  // small writes overtake large ones
+  for (; !disk_marks_.empty() && disk_marks_.front().done; disk_marks_.pop_front())
+    disk_.window.on_reached(disk_marks_.front().number, now);
+}
+
+bool Control::account(port::SendMessage& send, const port::View& view, port::Outbox& out) {
+  const std::uint64_t work = work_of(send.message);
+  if (work == 0) return false;
+  const NodeId to = send.to;
+  const auto [entry, is_new] = peers_.try_emplace(to);
+  Peer& peer = entry->second;
+  if (is_new) peer.measured = view.peers.speaks(to) >= wire::flow_version;
+  if (!peer.measured) return false;
+
+  const bool is_reply = send.deadline != Instant();
+  const bool may_pass = is_reply ? peer.link.admits_request(view.now)
+                                 : !is_background(send.message) || peer.link.admit_background(work, view.now);
+  if (may_pass) {
+    add_load(to, peer, work, view.now, out);
+    return false;
+  }
+  const Instant deadline = send.deadline;
+  Waiter waiter{work, nullptr, to};
+  waiter.then = [this, &peer, to, work, message = std::move(send.message)](
+                    const Result<>& turn, const port::View& later, port::Outbox& effects) mutable {
+    if (!turn) return refuse_in_place_of(to, message, turn.error(), effects);
+    effects.send(to, std::move(message));
+    peer.busy_at = later.now;
+    add_load(to, peer, work, later.now, effects);
+  };
+  is_reply ? peer.link.hold_request(std::move(waiter), view.now, deadline, view.now)
+           : peer.link.hold_background(std::move(waiter));
+  peers_changed_ = true;
+  return true;
+}
+
+void Control::add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out) {
+  Window& link = peer.link.window;
+  link.on_sent(work);
+  peer.replica.window.on_sent(work);
+  const bool is_outdated = !link.has_mark() && (link.done() == 0 || now >= link.marked_at() + mark_period);
+  if (link.wants_mark() || peer.replica.window.wants_mark() || is_outdated) send_mark(to, peer, now, out);
+}
+
+void Control::send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out) {
+  peer.link.window.mark(++last_mark_, now);
+  peer.replica.window.mark(last_mark_, now);
+  peer.marks.emplace_back(last_mark_, now);
+  out.send(to, wire::FlowMark{last_mark_});
+}
+
+void Control::on_message(NodeId from, const wire::FlowMark& mark, Instant now, port::Outbox& out) {
+  const Peer* peer = find(from);
+  const bool stored = disk_.admits_replication(now);
+  out.send(from, wire::FlowAck{mark.number, stored, has_disk_backlog(now) || (peer != nullptr && !peer->link.empty())});
+  if (stored) return;
+  const auto acknowledge = [from, mark](const Result<>& turn, const port::View&, port::Outbox& effects) {
+    if (turn) effects.send(from, wire::FlowAck{mark.number, true});
+  };
+  disk_.hold_replication({0, acknowledge, from}, now + 1min);
+}
+
+void Control::on_message(NodeId from, const wire::FlowAck& ack, Instant now) {
+  const auto found = peers_.find(from);
+  if (found == peers_.end()) return;
+  Peer& peer = found->second;
+  peer.link.window.on_reached(ack.number, now);
+  if (ack.stored) peer.replica.window.on_reached(ack.number, now);
+  for (; !peer.marks.empty() && peer.marks.front().first <= ack.number; peer.marks.pop_front()) {
+    peer.heard_to = peer.marks.front().second;
+    if (ack.busy || now >= peer.heard_to + lag_max + peer.link.window.base()) peer.busy_at = now;
+  }
+  peers_changed_ = true;
+}
+
+void Control::on_peer_lost(NodeId node) {
+  disk_.drop_from(node);
+  const auto found = peers_.find(node);
+  if (found == peers_.end()) return;
+  Peer& peer = found->second;
+  peer.link = Gate(Resource::link, peer_limits);
+  peer.replica.window.reset();
+  peer.marks.clear();
+  peers_changed_ = true;
+}
+
+void Control::poll(const port::View& view, port::Outbox& out) {
+  loop_.window.poll(view.now);
+  disk_.window.poll(view.now);
+  for (auto& [node, peer] : peers_) {
+    const bool measured = view.peers.speaks(node) >= wire::flow_version;
+    if (std::exchange(peer.measured, measured) && !measured) on_peer_lost(node);
+    peer.link.window.poll(view.now);
+    peer.replica.window.poll(view.now);
+    // A mark can be lost with a connection that was replaced.
+    if (hangs(node, view.now) && view.peers.reachable(node) && view.now >= peer.link.window.marked_at() + mark_period)
+      send_mark(node, peer, view.now, out);
+  }
+  peers_changed_ = true;
+}
+
+// --- Releasing and refusing ---
+
+void Control::hold(Gate& gate, Waiter waiter, Instant arrived, Instant deadline, Instant now) {
+  gate.hold_request(std::move(waiter), arrived, deadline, now);
+  peers_changed_ = true;
+}
+
+bool Control::advance(std::size_t first, const port::View& view, port::Outbox& out) {
+  account(first, view, out);
+  if (idle() && !peers_changed_ && !ticking_) return false;
+  bool any = false;
+  bool waits = false;
+  for (bool again = true; std::exchange(again, false); any = any || again) {
+    peers_changed_ = false;
+    waits = false;
+    for (auto& [node, peer] : peers_) {
+      for (Gate* gate : {&peer.link, &peer.replica}) again |= release(*gate, view, out);
+      waits |= !peer.link.empty() || !peer.replica.empty();
+    }
+    for (Gate* gate : {&disk_, &loop_}) again |= release(*gate, view, out);
+  }
+  if ((waits || !idle()) && !std::exchange(ticking_, true)) out.arm(shed_timer, view.now + shed_period);
+  return any;
+}
+
+bool Control::release(Gate& gate, const port::View& view, port::Outbox& out) {
+  bool any = false;
+  while (auto waiter = gate.empty() ? std::nullopt : gate.take_next(view.now)) {
+    const std::size_t first = out.effects().size();
+    waiter->then({}, view, out);
+    if (gate.resource() != Resource::link) account(first, view, out);
+    any = true;
+  }
+  return any;
+}
+
+void Control::on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out) {
+  if (ticket != shed_timer) return loop_.window.on_reached(ticket.number, view.now);
+  ticking_ = false;
+  peers_changed_ = true;
+  shed(loop_, {}, view, out);
+  shed(disk_, {}, view, out);
+  for (auto& [node, peer] : peers_) {
+    shed(peer.link, node, view, out);
+    shed(peer.replica, node, view, out);
+    if (peer.replica.window.is_stalled(view.now))
+      for (Waiter& waiter : peer.replica.take_requests()) waiter.then({}, view, out);
+  }
+}
+
+void Control::shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out) {
+  std::vector<Waiter> late = gate.take_late(view.now);
+  if (late.empty()) return;
+  Resource resource = gate.resource();
+  if (resource == Resource::replica && 2 * peers_.at(peer).link.window.in_flight() > gate.window.in_flight())
+    resource = Resource::link;
+  const auto [notice, cause] = cause_of(resource);
+  const auto wait_ms = static_cast<std::uint32_t>(gate.retry_after(view.now) / 1ms);
+  const Result<> refusal = std::unexpected(
+      Error{ErrorCode::overloaded,
+            fmt::format("{} is at its limit, and nothing was done: try again in {} ms", cause, wait_ms), wait_ms});
+  overload_ = {resource, peer, view.now};
+  out.count(notice, late.size());
+  out.count(port::NoticeKind::request_overloaded, late.size());
+  for (Waiter& waiter : late) waiter.then(refusal, view, out);
+}
+
+// --- Questions ---
+
+const Control::Peer* Control::find(NodeId peer) const {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.measured ? &found->second : nullptr;
+}
+
+Gate* Control::replica(NodeId peer) {
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && found->second.measured ? &found->second.replica : nullptr;
+}
+
+Reservation Control::reserve(std::span<const NodeId> replicas, std::uint64_t work) {
+  Reservation reservation(work);
+  for (const NodeId node : replicas)
+    if (Gate* gate = replica(node)) reservation.add(gate->window);
+  return reservation;
+}
+
+bool Control::lags(NodeId node, Instant now) const {
+  const Peer* peer = find(node);
+  if (peer == nullptr || planted(Bug::link_not_limited)) return false;
+  const Window& window = peer->replica.window;
+  return window.in_flight() > window.size() &&
+         (window.is_stalled(now) || window.time_for(window.in_flight()) > window.base() + lag_max);
+}
+
+bool Control::hangs(NodeId node, Instant now) const {
+  const Peer* peer = find(node);
+  return peer != nullptr && peer->replica.window.is_stalled(now) && !planted(Bug::hung_replica_awaited);
+}
+
+void Control::probe(NodeId node, Instant now, port::Outbox& out) {
+  if (Gate* gate = replica(node);
+      gate != nullptr && !gate->window.has_mark() && now >= gate->window.marked_at() + probe_period)
+    send_mark(node, peers_.at(node), now, out);
+}
+
+Duration Control::round_trip(NodeId node) const {
+  const Peer* peer = find(node);
+  return peer != nullptr ? peer->link.window.base() : Duration();
+}
+
+std::optional<std::uint64_t> Control::background_window(NodeId node) const {
+  const Peer* peer = find(node);
+  return peer != nullptr ? std::optional(peer->link.window.background_size()) : std::nullopt;
+}
+
+bool Control::is_overdue(NodeId node, Instant asked, Duration timeout, Instant now, port::Outbox& out) {
+  if (find(node) == nullptr || planted(Bug::page_asked_twice)) return now >= asked + timeout;
+  Peer& peer = peers_.at(node);
+  if (!peer.link.empty() || has_disk_backlog(now)) peer.busy_at = now;
+  const Instant deadline = std::max(asked, peer.busy_at) + timeout;
+  if (now >= deadline && peer.heard_to < deadline && !peer.link.window.has_mark()) send_mark(node, peer, now, out);
+  return peer.heard_to >= deadline;
+}
+
+std::optional<Control::Overload> Control::overload(Instant now) const {
+  return overload_ && now < overload_->at + overload_shown_for ? overload_ : std::nullopt;
+}
+
+}  // namespace starling::flow

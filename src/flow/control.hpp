@@ -1,0 +1,171 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+
+#include "flow/gate.hpp"
+#include "flow/work.hpp"
+
+namespace starling::flow {
+
+/// Holds space in some windows for a write that is admitted, until its bytes are sent.
+class Reservation {
+ public:
+  Reservation() = default;
+  explicit Reservation(std::uint64_t work) : work_(work) {}
+  Reservation(Reservation&& other) noexcept { *this = std::move(other); }
+  Reservation& operator=(Reservation&& other) noexcept;
+  ~Reservation() { release(); }
+
+  void add(Window& window);
+  void release();
+
+ private:
+  std::uint64_t work_{};
+  std::size_t count_{};
+  std::array<Window*, 4> windows_{};  ///< with more replicas, those that are left out fill together with these
+};
+
+/// A node's flow control (docs/overload.md). It has a gate for each resource:
+///
+/// - the event loop, in requests;
+/// - the disk, in bytes written;
+/// - the link to each peer, in bytes sent;
+/// - each peer as a replica: the same bytes, until that peer has handed them to its disk.
+///
+/// It learns of the work by looking at the node's effects, and holds back the messages that may wait. Modules ask it
+/// before they begin a write. A peer of an older release answers no marks, so its gates are always open.
+class Control {
+ public:
+  explicit Control(NodeId self);
+
+  /// Accounts for the effects from `first` on, and begins the work that has become possible. Call it after each step.
+  /// Returns whether it has called any waiter.
+  bool advance(std::size_t first, const port::View& view, port::Outbox& out);
+  void on_stored(port::Ticket ticket, Instant now);
+  void on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out);
+  void on_message(NodeId from, const wire::FlowMark& mark, Instant now, port::Outbox& out);
+  void on_message(NodeId from, const wire::FlowAck& ack, Instant now);
+  void on_peer_lost(NodeId peer);
+  /// Call it about once a second.
+  void poll(const port::View& view, port::Outbox& out);
+
+  Gate& loop() { return loop_; }
+  Gate& disk() { return disk_; }
+  /// Returns null for a node that is not measured, such as this one.
+  Gate* replica(NodeId peer);
+  /// Acts as Gate::hold_request(). The waiters at a replica's gate are also called when that replica hangs or is lost,
+  /// so that they can choose again.
+  void hold(Gate& gate, Waiter waiter, Instant arrived, Instant deadline, Instant now);
+
+  /// Records that the event loop begins a client's request.
+  void on_request(Instant now, port::Outbox& out);
+
+  /// Returns the gate at which a write has to wait, or null. Replicas without space count only while the others are
+  /// too few: `suffice` gets a bit for each of `replicas` that could take the write.
+  Gate* closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view);
+  Reservation reserve(std::span<const NodeId> replicas, std::uint64_t work);
+
+  /// Returns whether the peer is so far behind that writes which can do without it should leave it a hint.
+  bool lags(NodeId peer, Instant now) const;
+  /// Returns whether the peer, or its disk, has left a mark unanswered for long.
+  bool hangs(NodeId peer, Instant now) const;
+  /// Sends a mark unless one is under way, so that hangs() can tell soon.
+  void probe(NodeId peer, Instant now, port::Outbox& out);
+  /// Returns the round trip to the peer, or zero if it is unknown.
+  Duration round_trip(NodeId peer) const;
+  /// Returns how many bytes of background data may be under way to the peer, if that is known.
+  std::optional<std::uint64_t> background_window(NodeId peer) const;
+  /// Returns whether an answer can no longer be expected to a message that was sent at `asked`. The timeout counts
+  /// only time in which neither node had background data waiting, and the link must have carried a mark since. Ask
+  /// again soon after a `false`.
+  bool is_overdue(NodeId peer, Instant asked, Duration timeout, Instant now, port::Outbox& out);
+
+  struct Overload {
+    Resource resource{};
+    NodeId peer;  ///< of a link or a replica
+    Instant at;
+  };
+  /// Returns the cause of the last refusal of a request, if that was in the last ten seconds.
+  std::optional<Overload> overload(Instant now) const;
+  bool idle() const { return loop_.empty() && disk_.empty(); }
+
+ private:
+  struct Peer {
+    Peer();
+    Gate link;
+    Gate replica;
+    bool measured{};                                      ///< it answers marks
+    Instant busy_at;                                      ///< background data was last known to wait at either end
+    Instant heard_to;                                     ///< all that was sent until then has arrived
+    std::deque<std::pair<std::uint64_t, Instant>> marks;  ///< unanswered ones, with their times
+  };
+
+  struct DiskMark {
+    port::Ticket ticket;
+    std::uint64_t number{};
+    bool done{};
+  };
+
+  const Peer* find(NodeId peer) const;
+  void account(std::size_t first, const port::View& view, port::Outbox& out);
+  void account(const port::Store& store, Instant now);
+  /// Returns whether it has taken the message.
+  bool account(port::SendMessage& send, const port::View& view, port::Outbox& out);
+  void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
+  void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
+  bool release(Gate& gate, const port::View& view, port::Outbox& out);
+  void shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out);
+  bool has_disk_backlog(Instant now) const { return disk_.has_background() && !disk_.window.is_stalled(now); }
+
+  NodeId self_;
+  Gate loop_;
+  Gate disk_;
+  std::map<NodeId, Peer> peers_;  ///< never erased: reservations refer to them
+  bool peers_changed_{};          ///< since the last advance(), the gate of a peer may have opened or got a waiter
+  std::deque<DiskMark> disk_marks_;
+  std::uint64_t last_mark_{};
+  bool ticking_{};
+  std::optional<Overload> overload_;
+};
+
+Gate* Control::closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view) {
+  if (!disk_.admits_request(view.now)) return &disk_;
+  std::uint32_t open = 0;
+  Gate* nearest = nullptr;
+  const auto distance = [&](const Gate& gate) {
+    return std::pair(gate.window.is_stalled(view.now), gate.window.load() * 1024 / gate.window.size());
+  };
+  for (std::size_t place = 0; place < replicas.size(); ++place) {
+    Gate* gate = replica(replicas[place]);
+    if (gate == nullptr || gate->admits_request(view.now))
+      open |= 1U << place;
+    else if (view.peers.reachable(replicas[place]) && (nearest == nullptr || distance(*gate) < distance(*nearest)))
+      nearest = gate;
+  }
+  if (nearest == nullptr) return nullptr;
+  for (std::size_t place = 0; place < replicas.size(); ++place)
+    if (replicas[place] != self_ && !view.peers.reachable(replicas[place])) open &= ~(1U << place);
+  return suffice(open) ? nullptr : nearest;
+}
+
+inline constexpr std::uint32_t stretch_max = 16;
+
+/// Returns how many times as much background work as on a local network should be under way to cover the round trip
+/// to the peer.
+inline std::uint32_t stretch(const port::View& view, NodeId peer) {
+  const Duration round_trip = view.flow != nullptr ? view.flow->round_trip(peer) : Duration();
+  return static_cast<std::uint32_t>(std::clamp<Duration::rep>(round_trip / 10ms, 1, stretch_max));
+}
+
+/// Acts as Control::is_overdue(), or goes by the time alone if there is no flow control.
+inline bool is_overdue(const port::View& view, NodeId peer, Instant asked, Duration timeout, port::Outbox& out) {
+  return view.flow != nullptr ? view.flow->is_overdue(peer, asked, timeout, view.now, out)
+                              : view.now >= asked + timeout;
+}
+
+}  // namespace starling::flow

@@ -1,0 +1,97 @@
+#include "flow/window.hpp"
+
+#include <algorithm>
+
+namespace starling::flow {
+namespace {
+
+/// Longer round trips work, but not at the link's rate. The bound keeps a queue that others fill from passing as base.
+constexpr Duration base_max = 300ms;
+constexpr Duration base_period = 10s;
+constexpr Duration stall_min = 250ms;
+constexpr std::uint64_t growth = 3;
+
+double seconds_of(Duration duration) { return std::chrono::duration<double>(duration).count(); }
+
+}  // namespace
+
+Window::Window(const Limits& limits) : limits_(limits), ceiling_(limits.initial) { resize({}); }
+
+void Window::reset() {
+  const std::uint64_t reserved = reserved_;
+  *this = Window(limits_);
+  reserved_ = reserved;
+}
+
+void Window::mark(std::uint64_t number, Instant now) {
+  marked_ = sent_;
+  marked_at_ = now;
+  marks_.push_back({number, sent_, in_flight(), load(), now});
+  if (marks_.size() == 1) expect_next_mark();
+}
+
+void Window::on_reached(std::uint64_t number, Instant now) {
+  const auto mark = std::ranges::lower_bound(marks_, number, {}, &Mark::number);
+  if (mark == marks_.end() || mark->number != number) return;
+  done_ = mark->offset;
+  measure(*mark, now);
+  marks_.erase(marks_.begin(), std::next(mark));
+  resize(now);
+  if (!marks_.empty()) expect_next_mark();
+}
+
+void Window::expect_next_mark() {
+  // Large work takes its time. The bound is for a rate that was measured on a few bytes.
+  const Mark& next = marks_.front();
+  const Duration service = next.ahead > limits_.min ? 2 * time_for(next.ahead) : Duration();
+  stalled_at_ = next.at + stall_min + 2 * base_.value_or(base_max) + std::min<Duration>(service, next.ahead * 1us);
+}
+
+void Window::measure(const Mark& mark, Instant now) {
+  const Duration latency = std::max<Duration>(now - mark.at, 1us);
+  const Duration bounded = std::min(latency, base_max);
+  // So little work cannot have caused the delay.
+  const bool has_slowed = mark.ahead <= 2 * limits_.min && latency > base() + delay() / 4;
+  base_ = has_slowed ? bounded : std::min(base_.value_or(bounded), bounded);
+  next_base_ = has_slowed ? bounded : std::min(next_base_.value_or(bounded), bounded);
+
+  // Little's law. Without a queue the resource may be faster than that.
+  const double rate = static_cast<double>(mark.ahead) / seconds_of(latency);
+  const bool has_queued = latency > base() * 5 / 4 + limits_.delay / 8 || latency > base() + delay() / 2;
+  if (rate_ && rate > *rate_)
+    rate_ = rate;
+  else if (has_queued && mark.ahead > 0)
+    rate_ = (std::min(rate_.value_or(rate), 3 * rate) + rate) / 2;
+
+  if (growth * mark.load < ceiling_ / 2) return;
+  ceiling_ = std::clamp(growth * mark.load, ceiling_, limits_.max);
+  ceiling_used_ = now;
+}
+
+void Window::poll(Instant now) {
+  if (now >= ceiling_used_ + 1s) ceiling_ = std::max(limits_.initial, ceiling_ / 2);
+  if (now >= period_began_ + base_period && next_base_) {
+    base_ = std::exchange(next_base_, std::nullopt);
+    period_began_ = now;
+    draining_until_ = now + base() + delay();  // or a lasting queue would become the next base
+  }
+  resize(now);
+}
+
+void Window::resize(Instant now) {
+  const auto size_for = [&](Duration queue, std::uint64_t ceiling) {
+    const double by_rate = rate_ ? *rate_ * seconds_of(base() + queue) / (now < draining_until_ ? 2 : 1) : ceiling;
+    return std::max(limits_.min, static_cast<std::uint64_t>(std::min<double>(by_rate, ceiling)));
+  };
+  size_ = size_for(delay(), ceiling_);
+  background_size_ = std::min(size_for(delay() / 2, ceiling_), size_ * 3 / 4);
+}
+
+Duration Window::time_for(std::uint64_t work) const {
+  constexpr double seconds_max = 3600;
+  if (!rate_) return {};
+  const std::chrono::duration<double> time(std::min(static_cast<double>(work) / *rate_, seconds_max));
+  return std::chrono::duration_cast<Duration>(time);
+}
+
+}  // namespace starling::flow

@@ -1,0 +1,98 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "base/time.hpp"
+
+namespace starling::flow {
+
+/// Decides how much work may be under way at one resource: enough to keep it busy, and little enough to keep its queue
+/// short. The unit of work is the caller's, such as bytes.
+///
+/// The caller follows some of the work with a *mark*, and reports when the resource has reached it. Each mark measures
+/// a latency and a rate. The lowest latency is the resource's *base*, and anything above it is time spent in a queue.
+/// As in BBR (Cardwell et al. 2016), the window is the rate times the sum of the base and a tolerated queueing delay.
+/// Until a queue has formed the rate is unknown, and the window grows with its use, as in TCP's slow start.
+class Window {
+ public:
+  struct Limits {
+    std::uint64_t min{};
+    std::uint64_t initial{};
+    std::uint64_t max{};
+    Duration delay{};  ///< tolerated in the queue; as much as the base, if that is longer
+  };
+
+  explicit Window(const Limits& limits);
+
+  /// Records work that was handed to the resource.
+  void on_sent(std::uint64_t work) { sent_ += work; }
+  /// Records work that is admitted and will be sent soon, or takes that back.
+  void reserve(std::uint64_t work) { reserved_ += work; }
+  void release(std::uint64_t work) { reserved_ -= work; }
+
+  /// Returns whether so much work has followed the last mark that another is needed.
+  bool wants_mark() const { return sent_ - marked_ >= size_ / 8; }
+  /// Marks the end of the work so far. Numbers must grow.
+  void mark(std::uint64_t number, Instant now);
+  /// Reports that the work up to a mark is done. Ignores a number that is not outstanding.
+  void on_reached(std::uint64_t number, Instant now);
+  /// Forgets the work under way and all measurements, but not the reservations.
+  void reset();
+  /// Ages the measurements. Call it about once a second.
+  void poll(Instant now);
+
+  std::uint64_t sent() const { return sent_; }
+  std::uint64_t done() const { return done_; }
+  std::uint64_t in_flight() const { return sent_ - done_; }
+  std::uint64_t load() const { return in_flight() + reserved_; }
+  std::uint64_t size() const { return size_; }
+  /// Returns the smaller window of background work, which tolerates half of the delay.
+  std::uint64_t background_size() const { return background_size_; }
+
+  /// Returns the latency without a queue, or zero before the first measurement.
+  Duration base() const { return base_.value_or(Duration()); }
+  /// Returns how long the resource needs for so much work, or zero while its rate is unknown.
+  Duration time_for(std::uint64_t work) const;
+  bool has_mark() const { return !marks_.empty(); }
+  /// Returns when the last mark was set.
+  Instant marked_at() const { return marked_at_; }
+  /// Returns whether the oldest mark is long overdue.
+  bool is_stalled(Instant now) const { return !marks_.empty() && now >= stalled_at_; }
+
+ private:
+  struct Mark {
+    std::uint64_t number{};
+    std::uint64_t offset{};  ///< of the work that it follows
+    std::uint64_t ahead{};   ///< the work that was under way then
+    std::uint64_t load{};
+    Instant at;
+  };
+
+  Duration delay() const { return std::max(limits_.delay, base()); }
+  void measure(const Mark& mark, Instant now);
+  void resize(Instant now);
+  void expect_next_mark();
+
+  Limits limits_;
+  std::uint64_t sent_{};
+  std::uint64_t marked_{};
+  std::uint64_t done_{};
+  std::uint64_t reserved_{};
+  std::uint64_t size_{};
+  std::uint64_t background_size_{};
+  std::deque<Mark> marks_;
+  Instant marked_at_;
+  Instant stalled_at_;
+
+  std::optional<double> rate_;  ///< per second
+  std::uint64_t ceiling_{};     ///< follows the use, so that a rate that was never tried does not count
+  Instant ceiling_used_;
+  std::optional<Duration> base_;
+  std::optional<Duration> next_base_;  ///< the lowest latency of the present period
+  Instant period_began_;
+  Instant draining_until_;
+};
+
+}  // namespace starling::flow

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+
+#include "port/outbox.hpp"
+
+/// What commands and messages cost, in the bytes that windows count.
+namespace starling::flow {
+
+/// What a write of any size costs a disk, in bytes.
+inline constexpr std::uint64_t write_overhead = 256;
+
+/// Returns 0 for a command that writes no rows.
+std::uint64_t work_of(const storage::Command& command);
+/// Returns 0 for a message that is no part of reading or writing data, such as gossip.
+std::uint64_t work_of(const wire::Message& message);
+
+/// Returns whether the message is a page or a hint, for which no client waits.
+bool is_background(const wire::Message& message);
+
+/// Sends a reply with the error instead of one that the link could not carry. Sends nothing for other messages.
+void refuse_in_place_of(NodeId to, const wire::Message& message, const Error& error, port::Outbox& out);
+
+}  // namespace starling::flow
