@@ -6,7 +6,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/ensure.hpp"
 #include "base/printable.hpp"
 #include "runtime/wall_time.hpp"
 
@@ -51,7 +50,6 @@ void Log::write_as(port::Severity level, LogFormat format) {
 
 void Log::notice(const port::Notice& notice) {
   const auto index = static_cast<std::size_t>(notice.kind);
-  ensure(index < counts_.size(), "more kinds of notices than the log has counters");
   counts_[index] += notice.times;
   if (notice.severity == port::Severity::count || notice.severity < level_) return;
   if (level_ > port::Severity::debug && !peer_lines_.admit(notice)) return;

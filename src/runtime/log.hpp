@@ -57,7 +57,7 @@ class Log {
   NameOf name_of_;
   PeerLogLimit peer_lines_;
   std::unique_ptr<spdlog::logger> logger_;
-  std::array<std::uint64_t, 64> counts_{};
+  std::array<std::uint64_t, 1U << 8 * sizeof(port::NoticeKind)> counts_{};
 };
 
 }  // namespace starling::runtime
