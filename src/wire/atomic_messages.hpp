@@ -18,8 +18,8 @@ namespace starling::wire {
 struct AtomicReceipt {
   std::uint64_t fingerprint{};  ///< of the request id, the key and the operation
   std::uint64_t version{};
-  std::int64_t counter{};  ///< after an add
-  Bytes reply{};           ///< of a program; replaces `counter`
+  std::int64_t counter{};        ///< after an add
+  std::optional<Bytes> reply{};  ///< replaces `counter`
   friend bool operator==(const AtomicReceipt&, const AtomicReceipt&) = default;
 };
 
@@ -60,6 +60,7 @@ struct AtomicPromise {
   std::vector<AtomicReceipt> receipts{};  ///< those with the requested fingerprints
   std::uint64_t remembered_ms{};          ///< the sender has lost no receipt that is younger
   bool after_crash{};                     ///< the sender's log may have lost its last votes (atomic/sync.hpp)
+  std::uint64_t cached_ms{};              ///< for so long it has kept every receipt that it was handed
   friend bool operator==(const AtomicPromise&, const AtomicPromise&) = default;
 };
 

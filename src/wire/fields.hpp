@@ -211,7 +211,7 @@ auto fields(Of<Usage> auto& m) {
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
               since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks), since(5, m.warnings),
               since(5, m.written_bytes), since(5, m.written_stored_bytes), since(5, m.collections),
-              since(6, m.overload), since(6, m.backlogs));
+              since(6, m.overload), since(6, m.backlogs), since(6, m.transfer_stalled_ms));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
@@ -303,7 +303,7 @@ auto fields(Of<AtomicPrepare> auto& m) {
 constexpr MessageKind kind(Type<AtomicPromise>) { return {52, "atomic_promise", 4}; }
 auto fields(Of<AtomicPromise> auto& m) {
   return list(m.request, m.error, m.outbid, m.object, m.settled, m.verified, m.receipts, m.remembered_ms,
-              since(6, m.after_crash));
+              since(6, m.after_crash), since(6, m.cached_ms));
 }
 constexpr MessageKind kind(Type<AtomicAccept>) { return {53, "atomic_accept", 4}; }
 auto fields(Of<AtomicAccept> auto& m) {
@@ -328,7 +328,7 @@ auto fields(Of<BucketSize> auto& m) { return list(m.name, m.keys, m.bytes, since
 constexpr MessageKind kind(Type<BucketSizesReply>) { return {58, "bucket_sizes_reply", 4}; }
 auto fields(Of<BucketSizesReply> auto& m) { return std::tie(m.request, m.error, m.buckets, m.truncated); }
 
-auto fields(Of<Error> auto& m) { return std::tie(m.code, m.message); }
+auto fields(Of<Error> auto& m) { return list(m.code, m.message, since(6, m.retry_after_ms)); }
 
 template <class T>
 concept Struct = requires(T& value) {

@@ -61,6 +61,7 @@ struct Usage {
   std::vector<storage::CollectionSize> collections{};  ///< its largest; their names are clients' data
   std::string overload{};                              ///< what has made it refuse requests lately, such as "its disk"
   std::vector<Backlog> backlogs{};
+  std::uint64_t transfer_stalled_ms{};  ///< for so long it has waited for partitions and received nothing
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 
