@@ -13,6 +13,7 @@
 /// record. When one attempt is replaced the record is marked, and every join then drops the other attempts.
 ///
 /// No context removes a record. Each replica reaps its own copy (repair/reaper.hpp), and does not accept it again.
+/// A row with many gives up the older ones sooner (storage/spilled_retries.hpp).
 /// Releases up to 0.4.0 take a record for an ordinary tombstone.
 namespace starling::causal {
 

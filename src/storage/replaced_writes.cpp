@@ -23,7 +23,8 @@ void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, con
     for (const causal::Sibling& sibling : object->siblings)
       if (names_single_write(sibling.request))
         candidates_.push_back({sibling.dot, sibling.request, write_fingerprint(generation, key, sibling.request),
-                               !causal::reads_first(sibling.flags)});
+                               !causal::reads_first(sibling.flags),
+                               !sibling.tombstone && spilled_.contains(key, sibling.request)});
   for (const Candidate& candidate : candidates_) replaced_.expect(candidate.write);
 }
 
@@ -32,12 +33,17 @@ bool ReplacedWrites::settle(causal::Object& result) {
     if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, now_ms());
   bool changed = false;
   for (const Candidate& candidate : candidates_) {
-    if (!candidate.droppable && causal::has_attempt(result, candidate.request)) continue;
-    if (replaced_.find(candidate.write) == 0) continue;
+    const bool may_drop = candidate.droppable || !causal::has_attempt(result, candidate.request);
+    if (!candidate.spilled && (!may_drop || replaced_.find(candidate.write) == 0)) continue;
     changed |= causal::mark_replaced(result, candidate.request);
     changed |= std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; }) > 0;
   }
   return changed;
+}
+
+void ReplacedWrites::spill(std::uint64_t generation, const ring::Key& key, causal::Object& row) {
+  // The cache must know when it forgets them.
+  for (const std::uint64_t request : spilled_.spill(key, row)) add(generation, key, request);
 }
 
 void ReplacedWrites::add(std::uint64_t generation, const ring::Key& key, std::uint64_t request) {
@@ -45,7 +51,7 @@ void ReplacedWrites::add(std::uint64_t generation, const ring::Key& key, std::ui
 }
 
 bool ReplacedWrites::contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const {
-  return replaced_.find(write_fingerprint(generation, key, request)) != 0;
+  return replaced_.find(write_fingerprint(generation, key, request)) != 0 || spilled_.contains(key, request);
 }
 
 std::uint64_t ReplacedWrites::complete_since_ms(std::uint64_t generation, const ring::Key& key,

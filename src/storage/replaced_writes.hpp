@@ -9,6 +9,7 @@
 #include "causal/object.hpp"
 #include "ring/key.hpp"
 #include "storage/digest_cache.hpp"
+#include "storage/spilled_retries.hpp"
 
 namespace starling::storage {
 
@@ -32,6 +33,9 @@ class ReplacedWrites {
   /// Records the noted siblings that `result` lacks as replaced, marks their retry records, and removes other attempts
   /// of replaced writes; their dots stay covered. Returns whether it changed `result`.
   bool settle(causal::Object& result);
+  /// Takes over the older retry records of a row that has many.
+  void spill(std::uint64_t generation, const ring::Key& key, causal::Object& row);
+  SpilledRetries& spilled() { return spilled_; }
   void add(std::uint64_t generation, const ring::Key& key, std::uint64_t request);
   bool contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const;
   /// Returns the time from which on a replacement of this write would still be in the cache.
@@ -47,9 +51,11 @@ class ReplacedWrites {
     std::uint64_t request{};
     Token write;
     bool droppable{};
+    bool spilled{};
   };
 
   DigestCache replaced_;  ///< the time of the replacement, keyed by a hash of generation, key and request id
+  SpilledRetries spilled_;
   std::function<Instant()> clock_;
   std::uint64_t cleared_;
   std::vector<Candidate> candidates_;

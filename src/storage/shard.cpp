@@ -189,6 +189,7 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
   }
   if (auto written = write_new_rows(); !written) return written;
   if (auto saved = verification_.save(*engine_); !saved) return saved;
+  if (auto saved = replaced_.spilled().save(*engine_); !saved) return saved;
   return save_touched_states();
 }
 
@@ -240,6 +241,7 @@ Result<> Shard::load_states() {
     slot(partition).going = kept->going;
   }
   if (auto loaded = load_reaped_ms(); !loaded) return loaded;
+  if (auto loaded = replaced_.spilled().load(*engine_); !loaded) return loaded;
   return verification_.load(*engine_);
 }
 

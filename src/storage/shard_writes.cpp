@@ -120,6 +120,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object 
   if (outcome.repeated) return outcome;
   if (outcome.filled.siblings.size() > 1) causal::remove_obsolete_touches(outcome.filled, outcome.dot);
   replaced_.settle(outcome.filled);
+  replaced_.spill(slot(put.partition).life, put.key, outcome.filled);
   return outcome;
 }
 
@@ -278,6 +279,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
                            .authoritative = outcome.filled.siblings.empty()};
   if ((answer.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
   if (answer.changed) {
+    replaced_.spill(slot(partition).life, key, outcome.filled);
     if (auto kept = keep(place, causal::strip(std::move(outcome.filled), state.seen())); !kept)
       return std::unexpected(std::move(kept.error()));
   }

@@ -6,15 +6,20 @@ namespace starling::storage {
 
 /// Begins the names of the records in which 0.4.0 keeps the receipts of atomic writes.
 inline constexpr const char* receipt_record_prefix = "atomic_receipts.";
+/// Followed by a page's number (atomic/offload.hpp).
+inline constexpr std::string_view offloaded_receipts_prefix = "atomic_offloaded.";
 /// Holds the last vote on an atomic key that this node has seen of each peer.
 inline constexpr const char* witnessed_votes_record = "atomic_witnessed";
 /// Followed by a partition's number (seen_snapshot.hpp).
 inline constexpr std::string_view seen_record_prefix = "storage.seen.";
+/// Followed by a page's place (spilled_retries.hpp).
+inline constexpr std::string_view spilled_retries_prefix = "storage.retries.";
 
 /// Returns whether the record changes with ordinary requests and is not needed after a salvage. The log does not copy
 /// such records into its manifest.
 inline bool is_transient_record(std::string_view name) {
   return name.starts_with(receipt_record_prefix) || name.starts_with(seen_record_prefix) ||
+         name.starts_with(spilled_retries_prefix) || name.starts_with(offloaded_receipts_prefix) ||
          name == witnessed_votes_record;
 }
 

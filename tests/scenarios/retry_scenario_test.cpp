@@ -31,6 +31,21 @@ TEST_CASE("retries: a stranded attempt goes after the other replicas have restar
   }
 }
 
+TEST_CASE("retries: a key stays light under many retries while a replica is down, and its stranded attempt goes") {
+  for (const Retried kind : {Retried::put, Retried::overwrite}) {
+    RetryScene scene;
+    scene.begin(kind);
+    scene.strand(0);
+    REQUIRE(scene.retry(1) == RetryScene::done);
+    for (std::uint64_t id = 100; id < 150; ++id)
+      scene.write(1, {.value = "new", .request_id = single_write | id, .replace = true, .retry_age_ms = 1});
+    for (const HostIndex host : {1U, 2U}) CHECK(causal::count_retry_records(scene.row(host)) <= 13);
+    scene.restart({1, 2});
+    CHECK(scene.retry(2) == RetryScene::done);
+    scene.check_everywhere({"new"});
+  }
+}
+
 TEST_CASE("retries: a stranded attempt goes after its partition has moved") {
   RetryScene scene(4);
   scene.begin(Retried::put);
