@@ -77,7 +77,7 @@ void Acceptor::begin(Work work, Step& step) {
   if (accept != nullptr) {
     if (const auto dot = dot_of(*accept); dot && !planted(Bug::proposal_not_witnessed))
       sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
-    retired_.add(accept->receipts, step.view.now);
+    retired_.accept(accept->receipts, step);
     command = storage::Merge{.partition = partition,
                              .key = work.key,
                              .object = std::move(accept->object),
@@ -97,7 +97,7 @@ bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, St
   if (!may_accept(put.key.token, accept.round, accept.reused) && !planted(Bug::own_accept_unguarded)) return false;
   if (accept.round > ceiling_.durable()) return false;
   if (!sync_.may_vote(put.partition, step.view) || accept.epoch != step.version_of(put.key)) return false;
-  retired_.add(accept.receipts, step.view.now);
+  retired_.accept(accept.receipts, step);
   put.sibling.flags = vote_flags(step.view.ring, put.partition, step.self, step.self);
   Work work{
       {}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{accept.request, accept.epoch, {}, accept.round}};
@@ -173,6 +173,7 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   if (retired_.in_use() && prepare.round != 0 && message.settled)
     retired_.add(retiring_receipts(top_of(row.object).value_or(Register{})), step.view.now);
   message.remembered_ms = retired_.remembered_ms(step.partition_of(work.key), step.view);
+  message.cached_ms = retired_.cached_ms(step.view.now);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const auto* receipt = retired_.find(fingerprint)) message.receipts.push_back(*receipt);
   if (causal::digest(row.object) == prepare.known)

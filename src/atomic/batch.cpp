@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "atomic/offload.hpp"
 #include "atomic/program_replies.hpp"
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
@@ -53,16 +54,23 @@ Result<> check_time(const Register& state, bool sets_deadline, const ClusterTime
 }
 
 /// Fails unless the lack of a receipt proves that the write has not been applied.
-Result<> check_unapplied(const Register& state, const Job& job, const Promises& promises, const port::View& view) {
+Result<> check_unapplied(const Register& state, const Job& job, const BatchContext& context) {
+  const auto& [key, promises, view, scripts] = context;
   const Operation& operation = job.operation;
-  if (operation.sequence < state.receipts.last_sequence(operation.session) && !planted(Bug::late_sequence_applied))
+  std::uint64_t last_sequence = state.receipts.last_sequence(operation.session);
+  if (!promises.retired().empty())
+    last_sequence = std::max(last_sequence, promises.retired_sequence(session_fingerprint(key, operation.session)));
+  if (operation.sequence < last_sequence && !planted(Bug::late_sequence_applied))
     return fail(ErrorCode::in_doubt, "its session has sent a later write since");
   if (!job.is_retry() || planted(Bug::forgotten_retry_applied)) return {};
   if (state.value && operation.if_version == state.version) return {};  // it would have changed the version
   if (!view.time.latest) return fail(ErrorCode::not_ready, unknown_time().message);
   const Receipts::List& list = operation.session != 0 ? state.receipts.sessions : state.receipts.others;
-  const std::uint64_t remembered_ms = std::min(
-      view.time.ago(list.forgotten_ms), std::max(view.time.ago(state.receipts.since_ms), promises.remembered_ms()));
+  const std::uint64_t cached_ms =
+      std::min(promises.cached_ms(), view.time.ago(forgotten_everywhere_ms(list, state.ballot.epoch)));
+  const std::uint64_t remembered_ms =
+      std::min(std::max(view.time.ago(list.forgotten_ms), cached_ms),
+               std::max(view.time.ago(state.receipts.since_ms), promises.remembered_ms()));
   if (operation.retry_age_ms.value_or(0) + (view.now - job.arrived) / 1ms < remembered_ms) return {};
   if (clocks_differ(view.time))
     return fail(ErrorCode::in_doubt, std::string("its first attempt cannot be dated while ") + clocks_differ_message);
@@ -154,7 +162,7 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext
       is_write(operation) && !operation.has_program() && (operation.ttl_ms > 0U || operation.queue_ms != 0);
   auto possible = check_time(state, sets_deadline, view.time);
   if (possible && earlier != nullptr) return repeat(state, job, *earlier, view.time);
-  if (possible && is_write(operation)) possible = check_unapplied(state, job, context.promises, view);
+  if (possible && is_write(operation)) possible = check_unapplied(state, job, context);
   if (possible && is_write(operation)) possible = check_capacity(state, operation, view.time);
   if (!possible) return std::unexpected(std::move(possible.error()));
   return operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, view);

@@ -67,6 +67,7 @@ void Proposer::begin(Instance& instance, Step& step) {
     return;
   }
   const bool reads = !instance.needs_ballot && std::ranges::none_of(batch, needs_both_phases);
+  if (!reads && std::ranges::any_of(batch, is_write, &Job::operation) && waits_at_gate(instance, 0, step)) return;
   const bool moving = step.view.ring.moving(step.partition_of(instance.key));
   instance.round = {.ballot = {step.version_of(instance.key), reads ? 0 : ceiling_.next_round(step)},
                     .sweep = batch.back().purpose == Purpose::sweep && !moving};
@@ -84,6 +85,8 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
                                 round.promises.own_digest()};
     for (const Job& job : instance.batch) {
       if (is_write(job.operation)) prepare.fingerprints.push_back(job.fingerprint);
+      if (job.operation.session != 0)
+        prepare.fingerprints.push_back(session_fingerprint(instance.key, job.operation.session));
       if (job.subscribes && (node == step.self || !planted(Bug::subscribed_at_one)))
         prepare.subscribers.push_back(job.from);
     }
@@ -118,9 +121,11 @@ void Proposer::on_own_row(Instance& instance, Step& step) {
   const bool is_ahead = only_prepares(instance.batch);
   if (!state || (!is_ahead && !may_change(*state, instance.batch, context_of(instance, step))))
     return advance(instance, step);
+  const bool reuses = may_reuse(instance, *state, step);
+  instance.needs_ballot = !reuses;  // a round that has waited begins anew
   if (!is_ahead && waits_at_gate(instance, state->value ? state->value->size() : 0, step)) return;
   instance.needs_ballot = true;
-  if (!may_reuse(instance, *state, step)) return begin(instance, step);
+  if (!reuses) return begin(instance, step);
   if (is_ahead) return finish(instance, step);
   round.ballot = state->ballot;
   round.reused = true;
@@ -133,7 +138,8 @@ bool Proposer::may_reuse(const Instance& instance, const Register& state, const 
   const auto may_be_retired = [&](const Job& job) { return retired_.in_use() && job.operation.session == 0; };
   return state.ballot.epoch == round.ballot.epoch && round.promises.is_proposed_by(round.tally.bit(step.self)) &&
          state.ballot.round >= reusable_from_ && acceptor_.may_accept(instance.key.token, state.ballot.round, true) &&
-         !state.retiring && std::ranges::none_of(instance.batch, may_be_retired);
+         !state.retiring && std::ranges::none_of(instance.batch, may_be_retired) &&
+         !has_offloaded(state.receipts, step.view.time);
 }
 
 void Proposer::on_rows_lost() {
@@ -197,7 +203,7 @@ void Proposer::use_promises(Instance& instance, Step& step) {
   const auto is_new_write = [](const Job& job) { return job.operation.session != 0 && !needs_both_phases(job); };
   Register state = instance.round.promises.top().value();
   if (instance.round.ballot.epoch != step.version_of(instance.key) || instance.queue.size() > batch_max ||
-      !std::ranges::all_of(instance.queue, is_new_write) ||
+      !std::ranges::all_of(instance.queue, is_new_write) || has_offloaded(state.receipts, step.view.time) ||
       !may_change(state, instance.queue, context_of(instance, step)))
     return finish(instance, step);
   instance.batch.swap(instance.queue);
@@ -217,8 +223,14 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
   if (round.tally.lost()) return advance(instance, step);
   const bool may_use_reserve = !state.value || (state.value->size() <= reserve_bytes_max &&
                                                 std::ranges::none_of(instance.batch, &Job::needs_space));
-  round.accept = {instance.request,         round.ballot.epoch, instance.key.bytes, round.ballot.round, {},
-                  retiring_receipts(state), may_use_reserve,    round.reused};
+  round.accept = {instance.request,
+                  round.ballot.epoch,
+                  instance.key.bytes,
+                  round.ballot.round,
+                  {},
+                  hand_over(instance, state, step),
+                  may_use_reserve,
+                  round.reused};
   storage::Put put{.partition = step.partition_of(instance.key),
                    .key = instance.key,
                    .context = round.promises.context(),
@@ -230,6 +242,17 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
   round.sweep &= may_be_swept(state, step.view.time) && clock_.is_steady();
   round.erases = round.sweep && state.version <= round.ballot.round &&
                  (!state.retiring || state.retiring == state.receipts.others.entries.size());
+}
+
+std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, Register& state, const Step& step) {
+  const auto has_cache = [&](NodeId node) {
+    return node == step.self || step.view.peers.speaks(node) >= wire::flow_version;
+  };
+  if (!state.retiring && !retired_.in_use() && state.receipts.size() > receipts_kept &&
+      std::ranges::all_of(instance.round.tally.voters(), has_cache))
+    return offloads_.on_proposal(instance.key, state, step.view.time);
+  offloads_.cancel(instance.key);
+  return retiring_receipts(state);
 }
 
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
@@ -287,6 +310,7 @@ void Proposer::on_message(NodeId from, const wire::AtomicAccepted& accepted, Ste
 void Proposer::on_chosen(Instance& instance, Step& step) {
   const Round& round = instance.round;
   ensure(round.tally.agreed(step.self), "a proposal is on its proposer's disk before it is on any other");
+  offloads_.on_chosen(instance.key);
   const PartitionId partition = step.partition_of(instance.key);
   for (const NodeId node : round.tally.voters())
     if (node != step.self && round.tally.agreed(node))

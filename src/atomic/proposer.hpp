@@ -8,6 +8,7 @@
 #include "atomic/acceptor.hpp"
 #include "atomic/batch.hpp"
 #include "atomic/clock_guard.hpp"
+#include "atomic/offload.hpp"
 #include "base/random.hpp"
 #include "flow/control.hpp"
 
@@ -31,8 +32,7 @@ class Proposer {
            Random random)
       : ceiling_(ceiling), acceptor_(acceptor), sync_(sync), retired_(retired), clock_(clock), random_(random) {}
 
-  /// Runs a reaction outside of the service's own events. The service sets it.
-  std::function<void(const port::View&, port::Outbox&, const std::function<void(Step&)>&)> run_later;
+  RunLater run_later;
 
   /// Queues the operation. `from` gets one AtomicOutcome, except for a sweep.
   void submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step);
@@ -109,6 +109,8 @@ class Proposer {
   bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
   void enter(Instance& instance, Phase phase, Step& step);
   void send_prepares(Instance& instance, bool to_all, Step& step);
+  /// Returns the receipts that the proposal's accepts carry, and drops those from it that the acceptors have.
+  std::vector<wire::AtomicReceipt> hand_over(const Instance& instance, Register& state, const Step& step);
   void send_accepts(Instance& instance, Bytes object, Step& step);
   /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
   void reject(Batch& jobs, const Error& error, Step& step, const Selection& selected);
@@ -124,6 +126,7 @@ class Proposer {
   Budget budget_;
   redis::ScriptBudget scripts_;
   CompressionTotals written_;
+  Offloads offloads_;
   std::map<ring::Key, Instance> instances_;
   std::map<wire::RequestId, Instance*> by_request_;
   NodeId slow_peer_;               ///< the last one whose promise was late

@@ -88,8 +88,10 @@ void Proposer::answer(Job& job, Step& step) {
   budget_.release(job.bytes);
   if (job.purpose == Purpose::sweep) return void(--sweeps_);
   if (job.result) return step.send(job.from, wire::AtomicOutcome{job.request, std::nullopt, *std::move(job.result)});
-  if (job.proposals > 0) job.result.error().code = ErrorCode::in_doubt;
-  step.send(job.from, wire::AtomicOutcome{job.request, std::move(job.result.error())});
+  Error& error = job.result.error();
+  if (job.proposals > 0 && error.code == ErrorCode::overloaded) error.message = "its replicas are overloaded";
+  if (job.proposals > 0) error.code = ErrorCode::in_doubt;
+  step.send(job.from, wire::AtomicOutcome{job.request, std::move(error)});
 }
 
 void Proposer::finish(Instance& instance, Step& step) {

@@ -23,11 +23,19 @@ void trim_list(Receipts::List& list, std::size_t size_max, std::uint64_t window_
   if (!std::ranges::is_sorted(entries, {}, &Receipt::applied_ms))
     std::ranges::stable_sort(entries, {}, &Receipt::applied_ms);
   const auto first_kept = entries.end() - static_cast<std::ptrdiff_t>(kept);
-  list.forgotten_ms = std::max(list.forgotten_ms, std::prev(first_kept)->applied_ms);
+  const std::uint64_t last_forgotten = std::prev(first_kept)->applied_ms;
+  list.forgotten_ms = std::max(list.forgotten_ms, last_forgotten);
+  for (Receipt& receipt : entries)
+    if (receipt.fingerprint == marker_id) receipt.sequence = std::max(receipt.sequence, last_forgotten);
   entries.erase(entries.begin(), first_kept);
 }
 
 }  // namespace
+
+const Receipt* Receipts::List::marker() const {
+  const auto found = std::ranges::find(entries, marker_id, &Receipt::fingerprint);
+  return found == entries.end() ? nullptr : &*found;
+}
 
 const Receipt* Receipts::find(std::uint64_t fingerprint) const {
   for (const List* list : {&sessions, &others})
@@ -66,7 +74,7 @@ void Receipts::merge(Receipts saved) {
   for (const auto list : {&Receipts::sessions, &Receipts::others}) {
     (this->*list).forgotten_ms = std::max({(this->*list).forgotten_ms, (saved.*list).forgotten_ms, saved.since_ms});
     for (Receipt& receipt : (saved.*list).entries)
-      if (find(receipt.fingerprint) == nullptr) add(std::move(receipt));
+      if (receipt.fingerprint != marker_id && find(receipt.fingerprint) == nullptr) add(std::move(receipt));
   }
 }
 

@@ -17,6 +17,9 @@ inline constexpr std::size_t receipts_kept = 16;
 /// Stands for the present until the cluster's time is known. It is later than any time.
 inline constexpr std::uint64_t undated = std::uint64_t{1} << 55;
 
+/// The fingerprint and the session of a list's marker.
+inline constexpr std::uint64_t marker_id = 2;
+
 /// The outcome of an applied write, with which its retries are answered: a completion record of RIFL (Lee et al. 2015).
 struct Receipt {
   std::uint64_t fingerprint{};  ///< of the request id, the key and the operation
@@ -33,6 +36,9 @@ struct Receipts {
   struct List {
     std::vector<Receipt> entries{};
     std::uint64_t forgotten_ms{};  ///< writes up to this time may lack their receipt
+
+    /// Returns the entry that says which receipts have moved to the acceptors' caches (offload.hpp), or null.
+    const Receipt* marker() const;
     friend bool operator==(const List&, const List&) = default;
   };
   // Two lists, so that on a hot key other request ids cannot evict the sessions.
@@ -41,6 +47,7 @@ struct Receipts {
   std::uint64_t since_ms{undated};  ///< earlier writes may have their receipts in RetiredReceipts instead
 
   bool empty() const { return sessions.entries.empty() && others.entries.empty(); }
+  std::size_t size() const { return sessions.entries.size() + others.entries.size(); }
   /// Returns null if there is none.
   const Receipt* find(std::uint64_t fingerprint) const;
   /// Returns the number of the session's last applied write, or 0.

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration retired_lifetime = 1ms * request_id_window_ms;
 constexpr std::size_t retired_max = 400'000;
+constexpr std::size_t offloaded_max = 100'000;
 constexpr std::uint8_t undated_page_format = 1;
 constexpr std::uint64_t stored_pages = 128;
 
@@ -20,10 +21,14 @@ wire::AtomicReceipt to_wire(const Receipt& receipt) {
   return retired;
 }
 
+std::string offloaded_name(std::uint64_t page) {
+  return std::string(storage::offloaded_receipts_prefix) + std::to_string(page);
+}
+
 }  // namespace
 
 Receipt from_wire(const wire::AtomicReceipt& receipt) {
-  return {receipt.fingerprint, receipt.version, std::to_string(receipt.counter)};
+  return {receipt.fingerprint, receipt.version, receipt.reply.value_or(std::to_string(receipt.counter))};
 }
 
 std::vector<ring::ShortReceipt> short_receipts(const Register& state) {
@@ -50,6 +55,7 @@ RetiredReceipts::RetiredReceipts(const std::map<std::string, Bytes>& records, In
     : complete_since_(now), last_unfinished_(now) {
   std::map<std::uint64_t, std::uint64_t> saved_ms;  // by page
   for (const auto& [name, bytes] : records) {
+    if (name.starts_with(storage::offloaded_receipts_prefix)) load_offloaded(name, bytes, now);
     if (!name.starts_with(storage::receipt_record_prefix)) continue;
     records_.insert(name);
     ByteReader in(bytes);
@@ -70,6 +76,29 @@ RetiredReceipts::RetiredReceipts(const std::map<std::string, Bytes>& records, In
     stored_since_ms_ = std::max(stored_since_ms_, saved_ms.upper_bound(last_page_ - stored_pages)->second);
 }
 
+void RetiredReceipts::load_offloaded(const std::string& name, BytesView page, Instant now) {
+  std::uint64_t number = 0;
+  std::from_chars(name.data() + storage::offloaded_receipts_prefix.size(), name.data() + name.size(), number);
+  offloaded_[number] = now;
+  for (ByteReader in(page); !in.finished() && !in.failed();)
+    add(std::array{wire::AtomicReceipt{in.fixed64(), in.varint(), 0, Bytes(in.sized_bytes())}}, now);
+}
+
+void RetiredReceipts::accept(std::span<const wire::AtomicReceipt> receipts, Step& step) {
+  if (receipts.empty()) return;
+  add(receipts, step.view.now);
+  if (!receipts.front().reply) return;  // they retire from a register of 0.4.0
+  ByteWriter page(receipts.size() * varint_bytes_max);
+  for (const wire::AtomicReceipt& receipt : receipts) {
+    page.fixed64(receipt.fingerprint);
+    page.varint(receipt.version);
+    page.sized_bytes(receipt.reply.value_or(Bytes()));
+  }
+  const std::uint64_t number = offloaded_.empty() ? 0 : offloaded_.rbegin()->first + 1;
+  offloaded_[number] = step.view.now;
+  step.store(step.next_request(), storage::SaveRecord{offloaded_name(number), std::move(page).take()});
+}
+
 /// Adds an undated page. The next start, also one of 0.4.0, then vouches for no earlier time.
 void RetiredReceipts::mark_incomplete(Step& step) {
   ByteWriter page(2 + varint_bytes_max);
@@ -88,6 +117,9 @@ void RetiredReceipts::poll(Step& step) {
     if (!std::exchange(marked_, true)) mark_incomplete(step);
   }
   while (!arrivals_.empty() && arrivals_.front().first + retired_lifetime < now) evict_oldest();
+  while (!offloaded_.empty() && (arrivals_.empty() || offloaded_.begin()->second < arrivals_.front().first))
+    step.store(step.next_request(),
+               storage::SaveRecord{offloaded_name(offloaded_.extract(offloaded_.begin()).key()), {}});
   if (last_unfinished_ + retired_lifetime < now)
     for (const std::string& name : std::exchange(records_, {}))
       step.store(step.next_request(), storage::SaveRecord{name, {}});
@@ -103,21 +135,27 @@ void RetiredReceipts::poll(Step& step) {
 }
 
 void RetiredReceipts::add(std::span<const wire::AtomicReceipt> receipts, Instant now) {
-  for (const wire::AtomicReceipt& receipt : receipts)
-    if (receipts_.emplace(receipt.fingerprint, receipt).second) arrivals_.emplace_back(now, receipt.fingerprint);
-  while (arrivals_.size() > retired_max) evict_oldest();
+  for (const wire::AtomicReceipt& receipt : receipts) {
+    const auto [entry, is_new] = receipts_.try_emplace(receipt.fingerprint, Cached{receipt, now});
+    if (!is_new && receipt.version <= entry->second.receipt.version) continue;  // only that of a session grows
+    entry->second = {receipt, now};
+    arrivals_.emplace_back(now, receipt.fingerprint);
+  }
+  while (arrivals_.size() > (in_use() ? retired_max : offloaded_max)) evict_oldest();
 }
 
 void RetiredReceipts::evict_oldest() {
+  const auto [arrived, fingerprint] = arrivals_.front();
   stored_since_ms_ = undated;
-  complete_since_ = arrivals_.front().first;
-  receipts_.erase(arrivals_.front().second);
+  complete_since_ = arrived;
+  if (const auto found = receipts_.find(fingerprint); found != receipts_.end() && found->second.arrived == arrived)
+    receipts_.erase(found);
   arrivals_.pop_front();
 }
 
 const wire::AtomicReceipt* RetiredReceipts::find(std::uint64_t fingerprint) const {
   const auto found = receipts_.find(fingerprint);
-  return found == receipts_.end() ? nullptr : &found->second;
+  return found == receipts_.end() ? nullptr : &found->second.receipt;
 }
 
 std::uint64_t RetiredReceipts::remembered_ms(PartitionId partition, const port::View& view) const {

@@ -62,6 +62,7 @@ Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender)
     flags_.emplace_back(copy.dot, copy.flags | (planted(Bug::copy_counted_as_vote) ? sender << voters_shift : 0));
   for (const wire::AtomicReceipt& receipt : promise.receipts) retired_.add(from_wire(receipt));
   remembered_ms_ = std::min(remembered_ms_, promise.remembered_ms);
+  cached_ms_ = std::min(cached_ms_, promise.cached_ms);
 
   // A sweep needs every replica's vote. So a row that covers a verified replica's value with nothing was lost.
   const auto lost_by = [](const causal::Object& other, const causal::Object& intact) {
@@ -75,6 +76,13 @@ Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender)
   verified_ |= promise.verified && row->live();
   joined_ = causal::join(std::move(joined_), *std::move(row));
   return {};
+}
+
+std::uint64_t Promises::retired_sequence(std::uint64_t fingerprint) const {
+  std::uint64_t last = 0;
+  for (const Receipt& receipt : retired_.others.entries)
+    if (receipt.fingerprint == fingerprint) last = std::max(last, receipt.version);
+  return last;
 }
 
 Result<Register> Promises::top() const { return top_of(joined_); }

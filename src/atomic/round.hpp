@@ -74,6 +74,9 @@ class Promises {
   /// Return what RetiredReceipts says at all that have answered.
   const Receipts& retired() const { return retired_; }
   std::uint64_t remembered_ms() const { return remembered_ms_; }
+  std::uint64_t cached_ms() const { return cached_ms_; }
+  /// Takes a session_fingerprint(). Returns 0 if none knows the session.
+  std::uint64_t retired_sequence(std::uint64_t fingerprint) const;
 
  private:
   std::uint32_t flags_of(causal::Dot proposal) const;
@@ -86,6 +89,7 @@ class Promises {
   bool row_lost_{};  ///< a replica has lost its vote, so the key is to be rewritten
   Receipts retired_;
   std::uint64_t remembered_ms_{UINT64_MAX};
+  std::uint64_t cached_ms_{UINT64_MAX};
 };
 
 }  // namespace starling::atomic

@@ -7,6 +7,7 @@
 
 #include "atomic/operations.hpp"
 #include "flow/control.hpp"
+#include "flow/work.hpp"
 #include "redis/collection.hpp"
 
 namespace starling::atomic {
@@ -122,12 +123,16 @@ void Router::forward(Route route, Step& step) {
   route.since = step.view.now;
   route.proposer = choose_proposer(key, route.tried, step);
   if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
+  const bool may_be_held = step.view.flow != nullptr && !route.was_held && is_write(route.request.operation);
+  if (flow::Gate* gate = may_be_held ? step.view.flow->replica(route.proposer) : nullptr;
+      gate != nullptr && !gate->admits_request(step.view.now))
+    return hold(std::move(route), *gate, step);
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
     Operation operation = route.request.operation;
     if (operation.retry_age_ms)
       *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
-    else if (route.in_doubt)
+    else if (route.in_doubt || (route.was_held && waited >= 1s && !route.has_own_session))
       operation.retry_age_ms = waited / 1ms;
     // The proposer gives up first, since only it can tell that a write had no effect.
     step.send(route.proposer, wire::AtomicForward{request, step.version_of(key), key.bytes, std::move(operation),
@@ -139,6 +144,23 @@ void Router::forward(Route route, Step& step) {
     return refuse(route, route.error.value_or(Error{ErrorCode::unavailable, "no replica of the key is reachable"}),
                   step);
   }
+  routes_.emplace_hint(routes_.end(), request, std::move(route));
+}
+
+void Router::hold(Route route, flow::Gate& gate, Step& step) {
+  const wire::RequestId request = step.next_request();
+  const auto then = [this, request](const Result<>& turn, const port::View& view, port::Outbox& out) {
+    run_later(view, out, [&](Step& later) {
+      auto held = routes_.extract(request);
+      if (!held) return;
+      held.mapped().is_held = false;
+      turn ? forward(std::move(held.mapped()), later) : refuse(held.mapped(), turn.error(), later);
+    });
+  };
+  step.view.flow->hold(gate, {flow::write_overhead + bytes_of(route.request), then},
+                       route.deadline - *route.request.timeout, route.deadline, step.view.now);
+  route.proposer = {};
+  route.is_held = route.was_held = true;
   routes_.emplace_hint(routes_.end(), request, std::move(route));
 }
 
@@ -188,7 +210,9 @@ void Router::poll(Step& step) {
       step.view.flow->probe(route.proposer, now, step.out);
   for (Route& route : take_routes(should_move)) abandon(std::move(route), step);
 
-  const auto is_due = [&](const Route& one) { return now >= (one.proposer ? one.deadline : one.since + retry_pause); };
+  const auto is_due = [&](const Route& one) {
+    return now >= (one.proposer || one.is_held ? one.deadline : one.since + retry_pause);
+  };
   for (Route& route : take_routes(is_due)) {
     route.in_doubt |= route.proposer && is_write(route.request.operation);
     if (now < route.deadline)
@@ -201,6 +225,7 @@ void Router::poll(Step& step) {
 void Router::refuse(const Route& route, Error error, Step& step) {
   if (route.in_doubt) {
     step.out.notice(port::NoticeKind::write_in_doubt);
+    if (error.code == ErrorCode::overloaded) error.message = "a second attempt has met an overload";
     error = {ErrorCode::in_doubt, "the write may have been applied: " + error.message};
   } else if (error.code == ErrorCode::timed_out) {
     step.out.notice(port::NoticeKind::request_timed_out);

@@ -6,6 +6,7 @@
 
 #include "atomic/step.hpp"
 #include "base/random.hpp"
+#include "flow/control.hpp"
 
 namespace starling::atomic {
 
@@ -17,6 +18,8 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
 class Router {
  public:
   explicit Router(Random random) : random_(random) {}
+
+  RunLater run_later;
 
   /// The request's timeout must be set. A write without an id gets one in a session of this node.
   void on_client(port::ClientToken client, port::AtomicRequest request, Step& step);
@@ -47,6 +50,8 @@ class Router {
     std::optional<Error> error{};
     bool in_doubt{};    ///< an attempt may have been applied
     bool unanswered{};  ///< an attempt may still be running
+    bool is_held{};     ///< at the gate of its proposer
+    bool was_held{};
   };
   struct Session {
     std::uint64_t id{};
@@ -55,6 +60,8 @@ class Router {
 
   void assign_session(wire::AtomicOperation& operation);
   void forward(Route route, Step& step);
+  /// Has a write wait until its proposer's link and disk have space (flow/control.hpp).
+  void hold(Route route, flow::Gate& gate, Step& step);
   void on_failure(Route route, Error error, Step& step);
   /// Stops waiting for the proposer, which may still run the operation.
   void abandon(Route route, Step& step);

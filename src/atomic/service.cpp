@@ -27,7 +27,7 @@ struct Service::Roles {
              boot.unclean_stop, recovering),
         proposer(ceiling, acceptor, sync, retired, clock, Random(boot.nonce)),
         router(Random(~boot.nonce)) {
-    proposer.run_later = [this](const port::View& view, port::Outbox& out, const auto& reaction) {
+    router.run_later = proposer.run_later = [this](const port::View& view, port::Outbox& out, const auto& reaction) {
       run(view, out, reaction);
     };
   }

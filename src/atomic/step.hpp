@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <utility>
 
 #include "port/outbox.hpp"
@@ -72,5 +73,8 @@ class Budget {
 
 /// Returns whether the cause usually ends within moments: a node is starting, or is learning a new ring.
 inline bool is_transient(ErrorCode code) { return code == ErrorCode::not_ready || code == ErrorCode::stale_ring; }
+
+/// Runs a reaction outside of the service's own events. The service gives it to the roles that wait at gates.
+using RunLater = std::function<void(const port::View&, port::Outbox&, const std::function<void(Step&)>&)>;
 
 }  // namespace starling::atomic

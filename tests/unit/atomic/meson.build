@@ -1,8 +1,11 @@
 paxos_histories = static_library('paxos_histories', '../../support/paxos_world.cpp',
   '../../scenarios/histories/paxos_histories.cpp', dependencies: [sim, unoptimised])
 unit_atomic = executable('unit_atomic', '../topology/register_planted_test.cpp',
-  'register_test.cpp', 'retry_test.cpp', 'service_test.cpp', 'watch_test.cpp',
+  'lost_vote_test.cpp', 'offload_test.cpp', 'register_test.cpp', 'retry_test.cpp', 'service_test.cpp', 'watch_test.cpp',
   link_with: paxos_histories, dependencies: [sim, test_main])
-test('unit atomic', unit_atomic, args: '--source-file-exclude=*/register_planted_test.cpp', suite: ['unit', 'atomic'], timeout: 120)
+test('unit atomic', unit_atomic, suite: ['unit', 'atomic'], timeout: 120,
+  args: ['--source-file-exclude=*/register_planted_test.cpp', '--test-case-exclude=known fault*'])
+test('a vote survives damage to the end of the log in a blackout', unit_atomic, args: '--test-case=known fault*',
+  suite: ['unit', 'atomic', 'known_fault'])
 # It needs the simulator's core too.
 test('unit topology planted', unit_atomic, args: '--source-file=*/register_planted_test.cpp', suite: ['unit', 'topology'], timeout: 300)
