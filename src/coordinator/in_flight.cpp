@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_table.hpp"
 #include "coordinator/levels.hpp"
 
 namespace starling::coordinator {
@@ -135,17 +136,18 @@ void InFlight::follow(Work& work, std::size_t first, const Step& step) {
       if (auto* failure = std::get_if<port::Failure>(&answer->reply);
           failure && failure->error.code != ErrorCode::in_doubt)
         failure->error = {ErrorCode::in_doubt,
-                          "the coordinating replica has stopped answering, and a second attempt has "
-                          "failed: " +
-                              failure->error.message};
+                          "the coordinating replica has stopped answering, and a second attempt has ended with " +
+                              std::string(name_of(failure->error.code))};
 }
 
 void InFlight::read_ahead(const View& view, port::Outbox& out) {
-  for (const auto& ahead : std::exchange(read_ahead_, {})) {
+  for (const std::uint64_t id : pages_ahead_.take_due()) {
+    const PagesAhead* ahead = pages_ahead_.find(id);
+    if (ahead == nullptr) continue;
     if (ahead->is_done)
       react(ahead->waiter, view, out, [](auto&, Step&) { return Progress::next_stage; });
     else
-      start(ReadAhead(ahead), 0, ahead->deadline, view, out);
+      start(ReadAhead(*ahead), 0, ahead->deadline, view, out);
   }
 }
 

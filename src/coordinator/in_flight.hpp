@@ -76,8 +76,7 @@ class InFlight {
 
   /// Serves Step::wait_at().
   void wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting);
-  /// Starts a new read, or wakes the scan that waits for a finished one, once the present reaction is over.
-  void schedule(std::shared_ptr<PagesAhead> pages) { read_ahead_.push_back(std::move(pages)); }
+  PagesAheadTable& pages_ahead() { return pages_ahead_; }
 
   /// For what a request wants to know before it is started.
   Step step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number = 0);
@@ -125,7 +124,7 @@ class InFlight {
       progress = std::visit([&](auto& request) { return reaction(request, step); }, work->request);
     if (work->trace || work->hedged) follow(*work, before, step);
     settle(*work, progress, step);
-    if (!read_ahead_.empty()) read_ahead(view, out);
+    if (pages_ahead_.has_due()) read_ahead(view, out);
     arm_timer(out);
   }
   void settle(Work& work, Progress progress, Step& step);
@@ -144,10 +143,10 @@ class InFlight {
   ReadLatency read_latency_;
   ReplicaLatencies replica_latencies_;
   std::map<NodeId, LastAck> last_acks_;
+  PagesAheadTable pages_ahead_;  ///< outlives the scans
   SlotTable<Work> works_;
   std::size_t bytes_{};  ///< of those that are waited for
   std::size_t listening_{};
-  std::vector<std::shared_ptr<PagesAhead>> read_ahead_;
   WakeQueue wakes_;
   std::uint64_t timer_{};         ///< the number of the timer that counts
   std::optional<Instant> armed_;  ///< when it goes off

@@ -58,10 +58,10 @@ storage::Scan ScanRequest::scan_of(const ScanCursor& from, const ring::Ring& rin
 Progress ScanRequest::begin(Step& step) {
   if (is_far_ && !copies_ && at_.after.bytes.empty()) read_ahead(step);
   if (!ahead_.empty() && ahead_.front()->scan.partition == at_.partition) {
-    const auto next = ahead_.front();
-    next->waiter = step.number;
-    if (!next->is_done) return Progress::waiting;
-    ahead_.pop_front();
+    ahead_.front()->waiter = step.number;
+    if (!ahead_.front()->is_done) return Progress::waiting;
+    const auto next = std::move(ahead_.front());
+    ahead_.erase(ahead_.begin());
     if (!next->pages.empty()) return take_pages(std::move(next->pages), next->reader, step);
   }
   // A key prefix that matched nothing in the last rows makes each replica search, which is quicker in parallel.
@@ -84,8 +84,7 @@ void ScanRequest::read_ahead(Step& step) {
     storage::Scan scan = scan_of({partition, {}}, step.view.ring);
     scan.bytes_max = std::min<std::uint32_t>(scan.bytes_max, 1 + 4 * scan.bytes_max / wanted);
     const Method method = names_only_ ? Method::parallel : Method::confirm;
-    step.requests.schedule(
-        ahead_.emplace_back(std::make_shared<PagesAhead>(std::move(scan), level(), method, step.deadline)));
+    ahead_.push_back(step.requests.pages_ahead().add({std::move(scan), level(), method, step.deadline}));
   }
 }
 

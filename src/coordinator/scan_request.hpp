@@ -1,6 +1,5 @@
 #pragma once
 
-#include <deque>
 #include <set>
 #include <vector>
 
@@ -66,7 +65,7 @@ class ScanRequest final : public PageReader {
   Instant round_began_;
   bool is_far_{};  ///< the last round of its own took long
   std::uint32_t partitions_read_{};
-  std::deque<std::shared_ptr<PagesAhead>> ahead_;  ///< of consecutive partitions
+  std::vector<PagesAheadTable::Handle> ahead_;  ///< of consecutive partitions
   std::vector<port::ScanReply::Item> items_;
   port::BackupReply copied_;  ///< in place of `items_`, if it copies
 };

@@ -8,9 +8,9 @@ namespace starling::flow {
 namespace {
 
 constexpr std::uint64_t KiB = 1024;
-constexpr Window::Limits loop_limits{.min = 32, .initial = 1024, .max = 16'384, .delay = 25ms};
-constexpr Window::Limits disk_limits{.min = 64 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 100ms};
-constexpr Window::Limits peer_limits{.min = 32 * KiB, .initial = 256 * KiB, .max = 32 * KiB * KiB, .delay = 100ms};
+constexpr Window::Limits loop_limits{.min = 8, .initial = 256, .max = 16'384, .delay = 25ms, .base_max = 25ms};
+constexpr Window::Limits disk_limits{.min = 32 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 50ms};
+constexpr Window::Limits peer_limits{.min = 16 * KiB, .initial = 256 * KiB, .max = 32 * KiB * KiB, .delay = 100ms};
 
 /// How soon late work is refused. The timer runs only while something waits.
 constexpr Duration shed_period = 20ms;
@@ -20,6 +20,7 @@ constexpr Duration mark_period = 1s;
 constexpr Duration probe_period = 50ms;
 constexpr Duration lag_max = 500ms;
 constexpr Duration overload_shown_for = 10s;
+constexpr Duration overload_logged_after = 1min;  ///< without a refusal
 
 struct Cause {
   port::NoticeKind notice;
@@ -29,8 +30,8 @@ struct Cause {
 Cause cause_of(Resource resource) {
   using enum port::NoticeKind;
   switch (resource) {
-    case Resource::cpu: return {shed_for_cpu, "this node's CPU"};
-    case Resource::disk: return {shed_for_disk, "the disk of a replica"};
+    case Resource::cpu: return {shed_for_cpu, "the CPU of the coordinating node"};
+    case Resource::disk: return {shed_for_disk, "the disk of the coordinating node"};
     case Resource::link: return {shed_for_link, "the link to a replica"};
     case Resource::replica: break;
   }
@@ -65,6 +66,10 @@ Control::Control(NodeId self) : self_(self), loop_(Resource::cpu, loop_limits), 
 
 void Control::on_request(Instant now, port::Outbox& out) {
   loop_.window.on_sent(1);
+  mark_loop(now, out);
+}
+
+void Control::mark_loop(Instant now, port::Outbox& out) {
   if (!loop_.window.wants_mark()) return;
   loop_.window.mark(++last_mark_, now);
   out.arm({port::Room::flow, last_mark_}, now);  // it elapses when the loop has done all that is ready now
@@ -84,6 +89,7 @@ void Control::account(const port::Store& store, Instant now) {
   const std::uint64_t work = work_of(store.command);
   if (work == 0) return;
   disk_.window.on_sent(work);
+  last_store_ = store.ticket;
   if (disk_.window.has_mark() && !disk_.window.wants_mark()) return;
   disk_.window.mark(++last_mark_, now);
   disk_marks_.push_back({store.ticket, last_mark_});
@@ -92,10 +98,11 @@ void Control::account(const port::Store& store, Instant now) {
 void Control::on_stored(port::Ticket ticket, Instant now) {
   const auto is_answered = [&](const DiskMark& mark) { return mark.ticket == ticket && !mark.done; };
   const auto mark = std::ranges::find_if(disk_marks_, is_answered);
-  if (mark == disk_marks_.end()) return;
-  mark->done = true;  // small writes overtake large ones
+  if (mark != disk_marks_.end()) mark->done = true;  // small writes overtake large ones
   for (; !disk_marks_.empty() && disk_marks_.front().done; disk_marks_.pop_front())
     disk_.window.on_reached(disk_marks_.front().number, now);
+  if (last_store_ == ticket) last_store_.reset();
+  if (!last_store_ && disk_marks_.empty()) disk_.window.on_drained();
 }
 
 bool Control::account(port::SendMessage& send, const port::View& view, port::Outbox& out) {
@@ -160,6 +167,7 @@ void Control::on_message(NodeId from, const wire::FlowAck& ack, Instant now) {
   if (found == peers_.end()) return;
   Peer& peer = found->second;
   peer.link.window.on_reached(ack.number, now);
+  peer.replica.window.set_base_max(peer.link.window.base());  // the rest is the queue of its disk
   if (ack.stored) peer.replica.window.on_reached(ack.number, now);
   for (; !peer.marks.empty() && peer.marks.front().first <= ack.number; peer.marks.pop_front()) {
     peer.heard_to = peer.marks.front().second;
@@ -210,12 +218,13 @@ bool Control::advance(std::size_t first, const port::View& view, port::Outbox& o
     peers_changed_ = false;
     waits = false;
     for (auto& [node, peer] : peers_) {
+      if (peer.link.window.wants_mark() || peer.replica.window.wants_mark()) send_mark(node, peer, view.now, out);
       for (Gate* gate : {&peer.link, &peer.replica}) again |= release(*gate, view, out);
       waits |= !peer.link.empty() || !peer.replica.empty();
     }
     for (Gate* gate : {&disk_, &loop_}) again |= release(*gate, view, out);
   }
-  if ((waits || !idle()) && !std::exchange(ticking_, true)) out.arm(shed_timer, view.now + shed_period);
+  if ((waits || !idle()) && !std::exchange(ticking_, true)) out.arm(shed_timer, tick_due_ = view.now + shed_period);
   return any;
 }
 
@@ -231,8 +240,11 @@ bool Control::release(Gate& gate, const port::View& view, port::Outbox& out) {
 }
 
 void Control::on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out) {
-  if (ticket != shed_timer) return loop_.window.on_reached(ticket.number, view.now);
+  if (ticket != shed_timer) loop_.window.on_reached(ticket.number, view.now);
+  mark_loop(view.now, out);
+  if (ticket != shed_timer) return;
   ticking_ = false;
+  lateness_ += (std::min<Duration>(view.now - tick_due_, 4 * loop_limits.delay) - lateness_) / 8;
   peers_changed_ = true;
   shed(loop_, {}, view, out);
   shed(disk_, {}, view, out);
@@ -250,13 +262,16 @@ void Control::shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox
   Resource resource = gate.resource();
   if (resource == Resource::replica && 2 * peers_.at(peer).link.window.in_flight() > gate.window.in_flight())
     resource = Resource::link;
+  // A late event loop makes every resource look slow.
+  if (!loop_.empty() || lateness_ > loop_limits.delay) resource = Resource::cpu;
   const auto [notice, cause] = cause_of(resource);
   const auto wait_ms = static_cast<std::uint32_t>(gate.retry_after(view.now) / 1ms);
   const Result<> refusal = std::unexpected(
-      Error{ErrorCode::overloaded,
-            fmt::format("{} is at its limit, and nothing was done: try again in {} ms", cause, wait_ms), wait_ms});
+      Error{ErrorCode::overloaded, fmt::format("{} is at its limit: try again in {} ms", cause, wait_ms), wait_ms});
+  const bool is_new = !overload_ || view.now >= overload_->at + overload_logged_after;
+  if (is_new) out.notice(notice, port::Severity::warning, {}, fmt::format("overloaded: {} is at its limit", cause));
   overload_ = {resource, peer, view.now};
-  out.count(notice, late.size());
+  out.count(notice, late.size() - (is_new ? 1 : 0));
   out.count(port::NoticeKind::request_overloaded, late.size());
   for (Waiter& waiter : late) waiter.then(refusal, view, out);
 }

@@ -116,6 +116,7 @@ class Control {
   void account(const port::Store& store, Instant now);
   /// Returns whether it has taken the message.
   bool account(port::SendMessage& send, const port::View& view, port::Outbox& out);
+  void mark_loop(Instant now, port::Outbox& out);
   void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
   void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
   bool release(Gate& gate, const port::View& view, port::Outbox& out);
@@ -128,8 +129,11 @@ class Control {
   std::map<NodeId, Peer> peers_;  ///< never erased: reservations refer to them
   bool peers_changed_{};          ///< since the last advance(), the gate of a peer may have opened or got a waiter
   std::deque<DiskMark> disk_marks_;
+  std::optional<port::Ticket> last_store_;  ///< while it is under way
   std::uint64_t last_mark_{};
   bool ticking_{};
+  Instant tick_due_;
+  Duration lateness_{};  ///< of that timer, smoothed
   std::optional<Overload> overload_;
 };
 

@@ -107,7 +107,11 @@ std::vector<Waiter> Gate::take_late(Instant now) {
     // As in CoDel, a burst or a short stall is no overload. The pace counts once the backlog has lasted.
     const bool is_lasting = now - backlog_began_ >= request.allowed / 2 && !planted(Bug::late_request_kept);
     const Instant begins = is_lasting ? now + predict(requests.work(), now) : now;
-    next = take_if(begins >= latest, request.waiter, requests) ? requests_.erase(next) : std::next(next);
+    // A backlog that stands only adds latency, so it is cut short. The work then has nearly all of its time.
+    const bool is_standing = is_lasting && now - backlog_began_ >= request.allowed;
+    next = take_if(begins >= latest - (is_standing ? request.allowed * 3 / 4 : Duration()), request.waiter, requests)
+               ? requests_.erase(next)
+               : std::next(next);
   }
   return late;
 }

@@ -26,6 +26,7 @@ struct Waiter {
 ///
 /// 1. *Replication* completes writes that are under way, so it goes first.
 /// 2. *Requests* go by earliest deadline. One that would begin too late to finish is refused as soon as that shows.
+///    It may wait for half of its time, or for an eighth once the backlog has lasted that long.
 /// 3. *Background* work uses the space that the others leave. It is sure of an eighth of the window.
 class Gate {
  public:

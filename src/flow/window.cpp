@@ -5,8 +5,6 @@
 namespace starling::flow {
 namespace {
 
-/// Longer round trips work, but not at the link's rate. The bound keeps a queue that others fill from passing as base.
-constexpr Duration base_max = 300ms;
 constexpr Duration base_period = 10s;
 constexpr Duration stall_min = 250ms;
 constexpr std::uint64_t growth = 3;
@@ -26,7 +24,8 @@ void Window::reset() {
 void Window::mark(std::uint64_t number, Instant now) {
   marked_ = sent_;
   marked_at_ = now;
-  marks_.push_back({number, sent_, in_flight(), load(), now});
+  if (marks_.empty()) done_at_ = now;
+  marks_.push_back({number, sent_, in_flight(), load(), now, done_at_});
   if (marks_.size() == 1) expect_next_mark();
 }
 
@@ -34,6 +33,7 @@ void Window::on_reached(std::uint64_t number, Instant now) {
   const auto mark = std::ranges::lower_bound(marks_, number, {}, &Mark::number);
   if (mark == marks_.end() || mark->number != number) return;
   done_ = mark->offset;
+  done_at_ = now;
   measure(*mark, now);
   marks_.erase(marks_.begin(), std::next(mark));
   resize(now);
@@ -44,19 +44,20 @@ void Window::expect_next_mark() {
   // Large work takes its time. The bound is for a rate that was measured on a few bytes.
   const Mark& next = marks_.front();
   const Duration service = next.ahead > limits_.min ? 2 * time_for(next.ahead) : Duration();
-  stalled_at_ = next.at + stall_min + 2 * base_.value_or(base_max) + std::min<Duration>(service, next.ahead * 1us);
+  stalled_at_ = std::max(next.at, done_at_) + stall_min + 2 * base_.value_or(limits_.base_max) +
+                std::min<Duration>(service, next.ahead * 1us);
 }
 
 void Window::measure(const Mark& mark, Instant now) {
   const Duration latency = std::max<Duration>(now - mark.at, 1us);
-  const Duration bounded = std::min(latency, base_max);
-  // So little work cannot have caused the delay.
-  const bool has_slowed = mark.ahead <= 2 * limits_.min && latency > base() + delay() / 4;
+  const Duration bounded = std::min(latency, limits_.base_max);
+  // So little work cannot have caused the delay. Later work counts, since a disk may have committed it together.
+  const bool has_slowed = mark.ahead + in_flight() <= 3 * limits_.min && latency > base() + delay() / 4;
   base_ = has_slowed ? bounded : std::min(base_.value_or(bounded), bounded);
   next_base_ = has_slowed ? bounded : std::min(next_base_.value_or(bounded), bounded);
 
-  // Little's law. Without a queue the resource may be faster than that.
-  const double rate = static_cast<double>(mark.ahead) / seconds_of(latency);
+  // The delivery rate. Without a queue the resource may be faster than that.
+  const double rate = static_cast<double>(mark.ahead) / seconds_of(std::max(latency, now - mark.served_from));
   const bool has_queued = latency > base() * 5 / 4 + limits_.delay / 8 || latency > base() + delay() / 2;
   if (rate_ && rate > *rate_)
     rate_ = rate;

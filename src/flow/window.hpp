@@ -22,6 +22,8 @@ class Window {
     std::uint64_t initial{};
     std::uint64_t max{};
     Duration delay{};  ///< tolerated in the queue; as much as the base, if that is longer
+    /// Longer latencies work, but not at the resource's rate. The bound keeps a queue from passing as the base.
+    Duration base_max = 300ms;
   };
 
   explicit Window(const Limits& limits);
@@ -32,14 +34,18 @@ class Window {
   void reserve(std::uint64_t work) { reserved_ += work; }
   void release(std::uint64_t work) { reserved_ -= work; }
 
-  /// Returns whether so much work has followed the last mark that another is needed.
+  /// Returns whether so much work has followed the last mark that another is needed. That can also become true
+  /// when the window shrinks, and the work would then fill it for ever.
   bool wants_mark() const { return sent_ - marked_ >= size_ / 8; }
   /// Marks the end of the work so far. Numbers must grow.
   void mark(std::uint64_t number, Instant now);
   /// Reports that the work up to a mark is done. Ignores a number that is not outstanding.
   void on_reached(std::uint64_t number, Instant now);
+  /// Reports that all work is done, also that after the last mark. No mark may be outstanding.
+  void on_drained() { done_ = marked_ = sent_; }
   /// Forgets the work under way and all measurements, but not the reservations.
   void reset();
+  void set_base_max(Duration base_max) { limits_.base_max = base_max; }
   /// Ages the measurements. Call it about once a second.
   void poll(Instant now);
 
@@ -58,7 +64,7 @@ class Window {
   bool has_mark() const { return !marks_.empty(); }
   /// Returns when the last mark was set.
   Instant marked_at() const { return marked_at_; }
-  /// Returns whether the oldest mark is long overdue.
+  /// Returns whether the oldest mark is long overdue, with no progress meanwhile.
   bool is_stalled(Instant now) const { return !marks_.empty() && now >= stalled_at_; }
 
  private:
@@ -68,6 +74,7 @@ class Window {
     std::uint64_t ahead{};   ///< the work that was under way then
     std::uint64_t load{};
     Instant at;
+    Instant served_from;  ///< when the resource began with `ahead`
   };
 
   Duration delay() const { return std::max(limits_.delay, base()); }
@@ -84,6 +91,7 @@ class Window {
   std::uint64_t background_size_{};
   std::deque<Mark> marks_;
   Instant marked_at_;
+  Instant done_at_;
   Instant stalled_at_;
 
   std::optional<double> rate_;  ///< per second

@@ -142,9 +142,18 @@ TEST_CASE("what a replica knows of a write in doubt, when its time is up, still 
 TEST_CASE("when every replica has refused, so has the write") {
   World world(without_us);
   world.put("k", "v");
-  for (const auto node : without_us) world.reply(node, refused(world, node, ErrorCode::overloaded));
-  CHECK(world.failure() == ErrorCode::overloaded);
+  for (const auto node : without_us) world.reply(node, refused(world, node, ErrorCode::disk_full));
+  CHECK(world.failure() == ErrorCode::disk_full);
   CHECK(world.messages.size() == 3);
+  CHECK(world.coordinator.in_flight() == 0);
+}
+
+TEST_CASE("after two overloaded replicas a write does not go to the third") {
+  World world(without_us);
+  world.put("k", "v");
+  for (const auto node : {without_us[0], without_us[1]}) world.reply(node, refused(world, node, ErrorCode::overloaded));
+  CHECK(world.failure() == ErrorCode::overloaded);
+  CHECK(world.messages.size() == 2);
   CHECK(world.coordinator.in_flight() == 0);
 }
 

@@ -83,7 +83,8 @@ void check_a_read(std::uint64_t seed) {
   RC_ASSERT(world.answers.size() == 1U);
   RC_ASSERT(world.coordinator.in_flight() == 0U);
   if (const auto* failure = std::get_if<port::Failure>(&world.answers.front().reply)) {
-    RC_ASSERT(failure->error.code == ErrorCode::unavailable || failure->error.code == ErrorCode::timed_out);
+    RC_ASSERT(failure->error.code == ErrorCode::unavailable || failure->error.code == ErrorCode::timed_out ||
+              failure->error.code == ErrorCode::overloaded);
     return;
   }
   const auto& reply = std::get<port::GetReply>(world.answers.front().reply);

@@ -245,8 +245,8 @@ TEST_CASE("an answer to an earlier part of the scan is not taken for one to the 
   world.stored.clear();
   cluster.answer_all();
   cluster.answer_all();  // third confirms, without a further wait
-  REQUIRE(world.stored.size() == 1);
-  CHECK(world.stored.front().ticket.number != late);
+  REQUIRE(world.stored.size() == 3);  // the other partitions are read ahead
+  for (const auto& store : world.stored) CHECK(store.ticket.number != late);
   const auto before = world.messages.size();
   world.storage_answers(late, storage::ScanAnswer{});
   CHECK(world.messages.size() == before);

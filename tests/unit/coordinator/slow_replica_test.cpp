@@ -46,7 +46,7 @@ TEST_CASE_FIXTURE(Delays, "a scan waits for a slow replica once, and not in each
 TEST_CASE_FIXTURE(Delays, "scans find the nearer of two distant replicas") {
   delay = {{second, 240ms}, {third, 80ms}};
   scan();
-  CHECK(scan() == partitions * 80ms);
+  CHECK(scan() == 2 * 80ms);  // the first partition, and then all others together
 }
 
 TEST_CASE_FIXTURE(Delays, "a read avoids a slow replica, and tries it again later") {

@@ -1,0 +1,75 @@
+#include "flow/gate.hpp"
+
+#include <doctest/doctest.h>
+
+#include <utility>
+
+namespace starling::flow {
+namespace {
+
+constexpr Window::Limits limits{.min = 1000, .initial = 8000, .max = 10'000'000, .delay = 100ms};
+
+/// Keeps the window full for ten seconds, in front of a resource with a queue. Returns the work that was done.
+std::uint64_t saturate(Window& window, std::uint64_t per_ms, Duration base) {
+  std::deque<std::pair<Instant, std::uint64_t>> marks;
+  Instant busy_until;
+  std::uint64_t number = 0;
+  for (Instant now; now < Instant{10s}; now = now + 1ms) {
+    for (; !marks.empty() && marks.front().first <= now; marks.pop_front())
+      window.on_reached(marks.front().second, now);
+    while (window.load() < window.size()) {
+      window.on_sent(per_ms);
+      busy_until = std::max(busy_until, now) + 1ms;
+      if (window.has_mark() && !window.wants_mark()) continue;
+      window.mark(++number, now);
+      marks.emplace_back(busy_until + base, number);
+    }
+  }
+  return window.done();
+}
+
+TEST_CASE("a window keeps a resource busy and its queue short, at any rate and round trip") {
+  for (const std::uint64_t per_ms : {100U, 10'000U})
+    for (const Duration base : {1ms, 160ms, 300ms}) {
+      CAPTURE(per_ms);
+      CAPTURE(base / 1ms);
+      Window window(limits);
+      CHECK(saturate(window, per_ms, base) > 7000 * per_ms);
+      CHECK(std::cmp_less(window.size() / per_ms, 3 * (base + 100ms) / 1ms));
+    }
+}
+
+struct FullGate {
+  FullGate() { gate.window.reserve(limits.initial); }
+  void hold(std::uint64_t work, Instant deadline) { gate.hold_request({work, nullptr}, {}, deadline, {}); }
+
+  Gate gate{Resource::disk, limits};
+};
+
+TEST_CASE_FIXTURE(FullGate, "a request is refused once it has waited for half of its time") {
+  hold(1, Instant{2s});
+  hold(2, Instant{60s});
+  CHECK(gate.take_late(Instant{400ms}).empty());
+  const auto late = gate.take_late(Instant{1s});
+  REQUIRE(late.size() == 1);
+  CHECK(late[0].work == 1);
+}
+
+TEST_CASE_FIXTURE(FullGate, "replication goes first, then requests by their deadlines") {
+  hold(3, Instant{9s});
+  hold(2, Instant{2s});
+  CHECK_FALSE(gate.take_next({}));
+  gate.hold_replication({1, nullptr}, Instant{20s});
+  gate.window.release(limits.initial);
+  for (const std::uint64_t work : {1U, 2U, 3U}) CHECK(gate.take_next({}).value().work == work);
+}
+
+TEST_CASE_FIXTURE(FullGate, "background work gets a bounded share of a gate at which requests wait") {
+  hold(1, Instant{2s});
+  std::uint64_t admitted = 0;
+  while (admitted < limits.initial && gate.admit_background(100, {})) admitted += 100;
+  CHECK(admitted == limits.initial / 8);
+}
+
+}  // namespace
+}  // namespace starling::flow
