@@ -16,6 +16,13 @@ groups:
           summary: "{{ $labels.instance }} runs and does not serve"
           description: "Its /readyz says why."
 
+      - alert: StarlingOverloaded
+        expr: rate(starling_events_total{event=~"shed_for_.*"}[1m]) > 0
+        for: 2m
+        annotations:
+          summary: "{{ $labels.instance }} refuses requests: {{ $labels.event }}"
+          description: "'kvcli status' names the disk, CPU or link that is the limit. Lower the load, or add nodes."
+
       - alert: StarlingQuorumLost
         expr: starling_partitions_short{left="minority"} > 0
         for: 1m

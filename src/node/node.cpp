@@ -20,9 +20,10 @@ void Node::start(Instant now, port::Outbox& out) {
 
 void Node::set_wall_time(WallTime wall) { rooms_->wall = wall; }
 
-void Node::set_usage(const wire::Usage& measured) {
+void Node::set_usage(const wire::Usage& measured, Instant now) {
   wire::Usage usage = measured;
   if (auto& cluster = rooms_->cluster) {
+    rooms_->load.add_to(usage, *cluster, now);
     usage.expired = cluster->expiry.left();
     for (const auto& [target, hints] : cluster->handoff.owed()) usage.hints += hints;
     const CompressionTotals& plain = cluster->coordinator.written();

@@ -44,7 +44,7 @@ class Node {
   /// Sets the reading of this machine's wall clock for the following steps. Take it together with their `now`.
   void set_wall_time(WallTime wall);
   /// Records the latest measurement of this node's resources.
-  void set_usage(const wire::Usage& usage);
+  void set_usage(const wire::Usage& usage, Instant now);
 
   /// Returns the policy of the stored ring, also before start(); an empty one if the node is in no cluster. The
   /// reference is valid until the next step.

@@ -9,6 +9,7 @@
 #include "node/cluster.hpp"
 #include "node/disk_watch.hpp"
 #include "node/former_member.hpp"
+#include "node/load_report.hpp"
 #include "node/memory_of_cluster.hpp"
 #include "node/node.hpp"
 #include "node/request_failures.hpp"
@@ -50,6 +51,7 @@ struct Rooms {
 
   Config config;
   Instant started;
+  LoadReport load{};
   WallTime wall;
   storage::BootRecord boot;
   Random random;

@@ -216,7 +216,7 @@ void Driver::update_usage(Instant now) {
   users_.append_to(usage);
   redis_.update(usage);
   housekeeping_.set_usage(usage);
-  node_.set_usage(usage);
+  node_.set_usage(usage, now);
 }
 
 /// A node that waits for an answer to one that is dropped is told that none came in time.

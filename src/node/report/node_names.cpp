@@ -42,6 +42,11 @@ std::string full_name_of(const membership::Membership& membership, NodeId node) 
   return known && known->peer ? fmt::format("{} ({})", name, to_string(known->peer)) : name;
 }
 
+std::string title(const wire::MemberUpdate& member) {
+  if (member.name.empty() && !member.peer) return fmt::format("node {}", to_string(member.node));
+  return fmt::format("node '{}' ({})", member.name, to_string(member.peer));
+}
+
 std::string listed(std::vector<std::string> names) {
   std::ranges::sort(names);
   const std::size_t told = std::min(names.size(), names_max);

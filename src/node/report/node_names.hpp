@@ -26,6 +26,7 @@ std::string short_name_of(const membership::Membership& membership, NodeId node)
 std::string name_of(const membership::Membership& membership, NodeId node);
 /// Returns "node 'n2' (10.0.0.2:4702)", omitting unknown parts.
 std::string full_name_of(const membership::Membership& membership, NodeId node);
+std::string title(const wire::MemberUpdate& member);
 /// Returns "n1, n2 and n3", sorted, and abbreviated beyond eight names.
 std::string listed(std::vector<std::string> names);
 /// Returns "node 'n2' and node 'n3'".

@@ -55,6 +55,26 @@ std::optional<std::string> changed_labels_warning(const Cluster& cluster) {
       names_of(cluster.membership, nodes));
 }
 
+/// With one zone, or with fewer than three replicas, nobody expects to survive the loss of a zone.
+std::optional<std::string> zone_loss_warning(const ring::Ring& ring) {
+  std::set<std::string_view> zones;
+  for (const ring::Member& member : ring.members())
+    if (!member.zone.empty()) zones.insert(member.zone);
+  if (zones.size() < 2 || !ring.settled()) return std::nullopt;
+  for (const std::string_view zone : zones) {
+    const auto is_outside = [&](NodeId node) { return ring.find(node)->zone != zone; };
+    const auto lost = std::ranges::count_if(ring.parts().present, [&](const auto& list) {
+      return list.size() >= 3 && 2 * std::ranges::count_if(list, is_outside) <= std::ssize(list);
+    });
+    if (lost > 0)
+      return fmt::format(
+          "the loss of zone '{}' would leave {} of {} partitions without a majority; to survive the loss of any zone, "
+          "spread the nodes over at least three",
+          zone, lost, ring.partitions());
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> deferred_machine_warning(const Cluster& cluster, std::vector<ring::Member> joiners) {
@@ -77,7 +97,8 @@ void add_placement(const Cluster& cluster, Instant now, port::StatusReply& statu
   for (const auto& problem : {skew, colocation_problem(cluster)})
     if (problem) status.problems.push_back(*problem);
   status.warnings.insert(status.warnings.end(), warnings.begin(), warnings.end());
-  for (const auto& warning : {deferred_machine_warning(cluster, {}), changed_labels_warning(cluster)})
+  for (const auto& warning :
+       {deferred_machine_warning(cluster, {}), changed_labels_warning(cluster), zone_loss_warning(cluster.ring())})
     if (warning) status.warnings.push_back(*warning);
 }
 

@@ -6,17 +6,14 @@
 #include <map>
 
 #include "node/report/collections.hpp"
+#include "node/report/load_status.hpp"
+#include "node/report/node_names.hpp"
 #include "node/report/repair_words.hpp"
 #include "node/report/usage_problems.hpp"
 
 namespace starling::node {
 
 namespace {
-
-std::string title(const wire::MemberUpdate& member) {
-  if (member.name.empty() && !member.peer) return fmt::format("node {}", to_string(member.node));
-  return fmt::format("node '{}' ({})", member.name, to_string(member.peer));
-}
 
 /// Returns the member's name if that is unique, and else its id.
 std::string name_in_commands(const wire::MemberUpdate& member, const std::vector<port::MemberInfo>& all) {
@@ -176,7 +173,8 @@ port::StatusReply make_status(StatusSource source) {
     const std::string name = member.self ? "this node" : title(member.update);
     for (const auto& problem : {disk_problem(usage, name), memory_problem(usage, name)})
       if (problem) status.problems.push_back(*problem);
-    for (const std::string& warning : usage.warnings) status.warnings.push_back(fmt::format("on {}, {}", name, warning));
+    for (const std::string& warning : usage.warnings)
+      status.warnings.push_back(fmt::format("on {}, {}", name, warning));
     if (member.self || !usage.security) continue;
     for (const std::string& problem : usage.security->problems)
       status.problems.push_back({fmt::format("on {}, {}", name, problem),
@@ -207,6 +205,7 @@ port::StatusReply make_status(StatusSource source) {
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }
   status.members = std::move(source.members);
+  add_load(status);
   return status;
 }
 

@@ -200,3 +200,17 @@ TEST_CASE_FIXTURE(Cluster,
   ring = *ring::Ring::make({9}, {7}, 3, one, *ring::plan(one, 16, 3));
   CHECK(says(status(), "each key is on 1 instead of 3 nodes"));
 }
+
+TEST_CASE_FIXTURE(Cluster, "the status names an overloaded node, a stalled transfer and a member that lags") {
+  auto members = list_members(gossip, &*ring, {1});
+  members[0].usage = wire::Usage{.backlogs = {{{3}, 40, 12'000}}};
+  members[1].usage = wire::Usage{.overload = "its disk", .backlogs = {{{3}, 2, 0}}, .transfer_stalled_ms = 40'000};
+  const port::StatusReply status = make_status({&*ring, members, peers, {}});
+  REQUIRE(status.problems.size() == 2);
+  CHECK(status.problems[0].what.starts_with("node 'n2'"));
+  CHECK(status.problems[0].what.ends_with("overloaded: its disk is the limit"));
+  CHECK(status.problems[1].what.contains("no progress for 40 s"));
+  REQUIRE(status.warnings.size() == 1);
+  CHECK(status.warnings[0].starts_with("node 'n3'"));
+  CHECK(status.warnings[0].ends_with("12 s: the hints that wait for it number 42"));
+}
