@@ -45,13 +45,15 @@ using wire::Packer;
 
 void pack_error_map(Packer& packer, const Error& error, std::span<const NodeId> acked,
                     std::span<const port::TraceStep> trace) {
-  Fields fields(packer, trace.empty() ? 5 : 6);
+  const std::uint32_t wait_ms = retry_after_ms(error);
+  Fields fields(packer, 5U + (wait_ms != 0) + !trace.empty());
   fields.natural("code", number_for_clients(error.code));
   fields.text("name", name_of(error.code));
   fields.text("message", error.message);
   fields.boolean("retryable", meaning_of(error.code).retryable);
   fields.array("acked", acked.size());
   for (const NodeId node : acked) pack_str(packer, to_string(node));
+  if (wait_ms != 0) fields.natural("retry_after_ms", wait_ms);
   if (!trace.empty()) pack_trace(fields, packer, trace);
 }
 
@@ -315,6 +317,12 @@ class ResultPacker {
 };
 
 }  // namespace
+
+std::uint32_t retry_after_ms(const Error& error) {
+  constexpr std::uint32_t unknown_ms = 100;
+  if (error.code != ErrorCode::overloaded) return 0;
+  return error.retry_after_ms != 0 ? error.retry_after_ms : unknown_ms;
+}
 
 void pack_error(Packer& packer, ErrorShape shape, const Error& error, std::span<const NodeId> acked,
                 std::span<const port::TraceStep> trace) {

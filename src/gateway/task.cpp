@@ -34,10 +34,17 @@ std::optional<Duration> timeout_for(Purpose purpose, const Options& options) {
   return options.timeout ? options.timeout : rule_for(purpose).timeout;
 }
 
+void lower_level(port::ClientRequest& request, port::QuorumLevel level) {
+  using Kind = port::QuorumLevel::Kind;
+  if (level.kind != Kind::one && level.kind != Kind::number) return;
+  if (auto* get = std::get_if<port::GetRequest>(&request); get != nullptr && get->r.kind != Kind::all) get->r = level;
+  if (auto* put = std::get_if<port::PutRequest>(&request)) put->w = level;
+}
+
 }  // namespace
 
 Task::Task(Channel& channel, const Operation& operation, std::uint64_t tag)
-    : channel_(channel), call_{operation.method, operation.options, tag} {}
+    : write_level(operation.options.w), channel_(channel), call_{operation.method, operation.options, tag} {}
 
 Gateway& Task::gateway() const { return channel_.gateway(); }
 
@@ -85,8 +92,11 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
   }
   if (auto* failure = std::get_if<port::Failure>(&reply)) {
     ErrorCode& code = failure->error.code;
-    if (const auto retry = std::move(step.retry); retry && (meaning_of(code).retryable || code == ErrorCode::in_doubt))
+    if (const auto retry = std::move(step.retry);
+        retry && (meaning_of(code).retryable || code == ErrorCode::in_doubt)) {
+      if (code == ErrorCode::unavailable) lower_level(*retry, write_level);
       return attempt(std::move(*retry), std::move(step));
+    }
     // Whatever became of an internal request, the client's key is unchanged.
     if (step.purpose != Purpose::client && meaning_of(code).may_have_happened) code = ErrorCode::unavailable;
   }

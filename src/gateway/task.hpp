@@ -84,6 +84,8 @@ class Task {
   void fail(Error error);
 
   Then<> on_failure;
+  /// Of the client's write. An upload's records and chunks fall back to it while no majority can be reached.
+  port::QuorumLevel write_level;
 
  private:
   friend class Channel;

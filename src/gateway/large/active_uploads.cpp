@@ -8,8 +8,8 @@ namespace starling::gateway::large {
 
 namespace {
 
-/// More chunks in flight would cost memory and gain no speed.
-constexpr std::size_t shared_window = 8;
+/// Enough for the pieces that one client has in flight over a long link.
+constexpr std::size_t shared_window = 16;
 static_assert(shared_window <= chunks_ahead_max);
 /// A closed upload keeps its entry for an hour. A slow client needs minutes for this many pieces.
 constexpr std::size_t skips_max = 64;

@@ -6,6 +6,9 @@
 
 namespace starling::gateway::large {
 
+/// Gives the task the write level of the key's bucket, unless the client has named one.
+void use_bucket_level(Task& task, const ring::Key& key);
+
 /// Makes the same bytes of the same chunk one write, however often they are sent. Other bytes become a sibling.
 std::uint64_t request_id_of(const ring::Key& chunk, BytesView value);
 

@@ -13,6 +13,8 @@ namespace starling::gateway::large {
 using ring::chunk_bytes;
 /// Fewer chunks than this are stored beyond the first missing chunk of an upload, unless its entry is sparse.
 inline constexpr std::uint64_t chunks_ahead_max = 32;
+/// An upload checks so many stored chunks in one round trip.
+inline constexpr std::uint64_t chunks_read_together = 8;
 
 ring::Key key_of_chunk(const UploadId& upload, std::uint64_t number);
 /// Returns the key of the upload's entry.

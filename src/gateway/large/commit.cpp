@@ -9,6 +9,7 @@
 #include "base/crc32.hpp"
 #include "base/error_table.hpp"
 #include "base/request_name.hpp"
+#include "gateway/large/chunk_write.hpp"
 #include "gateway/large/chunks.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/find_end.hpp"
@@ -83,6 +84,7 @@ void update_entry(Task& task, const UploadId& upload, const Then<Entry&>& change
 }
 
 void check_upload(Task& task, const UploadToken& token, std::optional<std::uint32_t> checksum, const Then<>& then) {
+  use_bucket_level(task, token.key);
   if (!token.complete_to && !checksum) return then();
   const auto crc = std::make_shared<std::uint32_t>();
   const auto judge = [&task, size = token.bytes, checksum, crc, then](std::uint64_t end) {
@@ -111,6 +113,7 @@ void check_ended(Task& task, const UploadToken& end, const Entry& entry, const T
 }
 
 void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest&, const Bytes&>& then) {
+  use_bucket_level(task, token.key);
   const Manifest manifest{token.upload, token.bytes, task.gateway().chunk_bytes};
   read_open_entry(task, token.upload, [&task, manifest, then](Entry&& entry, Bytes&& context) {
     if (manifest.bytes < entry.declared.bytes) {

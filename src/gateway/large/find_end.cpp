@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <utility>
 
@@ -16,41 +17,67 @@ namespace {
 /// Which chunks count as stored.
 enum class Stored : std::uint8_t { anywhere, on_quorum };
 
-struct Walk {
-  Task& task;
-  UploadToken token;  ///< at the next chunk
-  std::uint64_t to;
-  Stored stored;
-  Then<BytesView> visit;
-  Then<std::uint64_t> then;
+class Walk final : public Task::State {
+ public:
+  Walk(Task& task, UploadToken token, std::uint64_t to, Stored stored, Then<BytesView> visit, Then<std::uint64_t> then)
+      : task_(task),
+        token_(std::move(token)),
+        to_(to),
+        confirms_(stored == Stored::on_quorum && commits_use_majority(task)),
+        visit_(std::move(visit)),
+        then_(std::move(then)) {}
 
-  void step() const {
-    const std::uint64_t size = task.gateway().chunk_bytes;
-    if (token.bytes >= to || token.bytes % size != 0) return then(token.bytes);
-    const bool confirms = stored == Stored::on_quorum && commits_use_majority(task);
-    const QuorumLevel r = confirms ? QuorumLevel{QuorumLevel::Kind::quorum} : QuorumLevel{};
-    task.get(Purpose::chunk, key_of_chunk(token.upload, token.bytes / size), r,
-             [walk = *this, confirms](port::GetReply&& read) {
-               if (read.values.empty() || read.values.front().empty()) return walk.then(walk.token.bytes);
-               walk.on_chunk(std::move(read.values.front()), confirms && !read.unanimous && read.values.size() == 1);
-             });
+  void step() {
+    if (token_.bytes >= to_ || token_.bytes % size_ != 0) return end(token_.bytes);
+    if (ahead_.empty()) return read_ahead();
+    port::GetReply read = std::move(ahead_.front());
+    ahead_.pop_front();
+    if (read.values.empty() || read.values.front().empty()) return end(token_.bytes);
+    on_chunk(std::move(read.values.front()), confirms_ && !read.unanimous && read.values.size() == 1);
   }
 
-  void on_chunk(Bytes value, bool writes_again) const {
-    if (visit) visit(value);
-    Walk next = *this;
-    next.token.bytes += value.size();
-    if (!writes_again) return next.step();
-    task.send(Purpose::chunk, chunk_write(task, token, token.bytes / task.gateway().chunk_bytes, std::move(value)),
-              [next, at = token.bytes](port::ClientReply&& reply) {
-                std::holds_alternative<port::PutReply>(reply) ? next.step() : next.then(at);
-              });
+ private:
+  void read_ahead() {
+    const QuorumLevel r = confirms_ ? QuorumLevel{QuorumLevel::Kind::quorum} : QuorumLevel{};
+    const std::uint64_t left = (to_ - token_.bytes - 1) / size_ + 1;
+    reading_ = task_.gateway().budget.tight() ? 1 : std::min(left, chunks_read_together);
+    ahead_.resize(reading_);
+    for (std::size_t i = 0; i < ahead_.size(); ++i)
+      task_.get(Purpose::chunk, key_of_chunk(token_.upload, token_.bytes / size_ + i), r,
+                [this, i](port::GetReply&& read) {
+                  ahead_[i] = std::move(read);
+                  if (--reading_ == 0) step();
+                });
   }
+
+  void on_chunk(Bytes value, bool writes_again) {
+    if (visit_) visit_(value);
+    const std::uint64_t at = std::exchange(token_.bytes, token_.bytes + value.size());
+    if (!writes_again) return step();
+    task_.send(
+        Purpose::chunk, chunk_write(task_, token_, at / size_, std::move(value)),
+        [this, at](port::ClientReply&& reply) { std::holds_alternative<port::PutReply>(reply) ? step() : end(at); });
+  }
+
+  void end(std::uint64_t at) {
+    ahead_.clear();
+    then_(at);
+  }
+
+  Task& task_;
+  UploadToken token_;  ///< at the next chunk
+  std::uint64_t to_;
+  bool confirms_;
+  Then<BytesView> visit_;
+  Then<std::uint64_t> then_;
+  std::uint64_t size_ = task_.gateway().chunk_bytes;
+  std::deque<port::GetReply> ahead_;  ///< the next chunks, which are read together
+  std::size_t reading_{};
 };
 
 void walk_to_end(Task& task, const UploadToken& from, Stored stored, Then<const UploadToken&> then) {
   const auto at_end = [from, next = std::move(then)](std::uint64_t end) { next({from.upload, from.key, end}); };
-  Walk{task, from, UINT64_MAX, stored, nullptr, at_end}.step();
+  task.make<Walk>(from, UINT64_MAX, stored, nullptr, at_end).step();
 }
 
 /// An exponential, then binary search finds a stored chunk followed by a missing one. Chunks are written in a window,
@@ -87,14 +114,17 @@ struct EndSearch {
 
 void walk_chunks(Task& task, const UploadToken& token, std::uint64_t from, std::uint64_t to, Then<BytesView> visit,
                  Then<std::uint64_t> then) {
-  Walk{task, {token.upload, token.key, from}, to, Stored::on_quorum, std::move(visit), std::move(then)}.step();
+  task.make<Walk>(UploadToken{token.upload, token.key, from}, to, Stored::on_quorum, std::move(visit), std::move(then))
+      .step();
 }
 
 void find_end(Task& task, const UploadToken& token, Then<const UploadToken&> then) {
+  use_bucket_level(task, token.key);
   EndSearch{task, token, Stored::anywhere, std::move(then)}.search();
 }
 
 void find_progress(Task& task, const UploadToken& token, const Then<const UploadToken&, const Entry&>& then) {
+  use_bucket_level(task, token.key);
   const UploadToken start{token.upload, token.key, token.known_stored()};
   read_open_entry(task, token.upload, [&task, start, then](Entry&& entry, auto&&) {
     const auto found = [entry, then](const UploadToken& end) { then(end, entry); };

@@ -35,7 +35,9 @@ class Upload final : public Task::State {
         token_(std::move(token)),
         declared_(std::move(declared)),
         writer_(task.gateway().uploads, token_.upload),
-        then_(std::move(then)) {}
+        then_(std::move(then)) {
+    use_bucket_level(task, token_.key);
+  }
 
   /// Writes the index, then the entry, then chunks, so that the sweep finds whatever an interruption leaves.
   void begin() {
@@ -102,7 +104,7 @@ class Upload final : public Task::State {
     while (in_flight_.empty() || token_.bytes / size - *in_flight_.begin() < window) {
       if (task_.body_bytes() < size && !task_.body_ended()) return task_.await_body(size, [this] { advance(); });
       if (task_.body_bytes() == 0) break;
-      if (resumed_) return check_chunk(token_.bytes / size);
+      if (resumed_ && token_.bytes / size >= checked_to_) return check_chunks(token_.bytes / size);
       write_chunk(token_.bytes / size);
     }
     if (!in_flight_.empty()) return;
@@ -118,19 +120,30 @@ class Upload final : public Task::State {
                                                 *refused_ * task_.gateway().chunk_bytes)});
   }
 
-  /// Writes the next chunk unless it has other bytes. Checks run in order, so nothing is written past a refused chunk.
-  void check_chunk(std::uint64_t number) {
+  /// Compares the next chunks that have arrived with the stored ones. None is written if one has other bytes.
+  void check_chunks(std::uint64_t first) {
+    const std::size_t size = task_.gateway().chunk_bytes;
+    const std::uint64_t arrived = (task_.body_bytes() + (task_.body_ended() ? size - 1 : 0)) / size;
     checking_ = true;
-    task_.get(Purpose::chunk, key_of_chunk(token_.upload, number), {}, [this, number](port::GetReply&& read) {
-      const auto next = [this, number] {
-        checking_ = false;
-        if (!refused_) write_chunk(number);
-        advance();
-      };
-      const BytesView chunk = task_.peek_body(task_.gateway().chunk_bytes);
-      if (std::ranges::any_of(read.values, [&](const Bytes& stored) { return stored != chunk; })) refused_ = number;
-      read.values.empty() && !refused_ ? record_declared(next) : next();
-    });
+    checks_left_ = task_.gateway().budget.tight() ? 1 : std::min(arrived, chunks_read_together);
+    checked_to_ = first + checks_left_;
+    for (std::uint64_t number = first; number < checked_to_; ++number)
+      task_.get(Purpose::chunk, key_of_chunk(token_.upload, number), {},
+                [this, number, size, offset = (number - first) * size](port::GetReply&& read) {
+                  on_checked(number, task_.peek_body(offset + size).substr(offset), read.values);
+                });
+  }
+
+  void on_checked(std::uint64_t number, BytesView chunk, const std::vector<Bytes>& stored) {
+    if (std::ranges::any_of(stored, [&](const Bytes& value) { return value != chunk; }))
+      refused_ = std::min(number, refused_.value_or(number));
+    adds_chunks_ |= stored.empty();
+    if (--checks_left_ > 0) return;
+    const auto next = [this] {
+      checking_ = false;
+      advance();
+    };
+    adds_chunks_ && !refused_ ? record_declared(next) : next();
   }
 
   /// Runs only once the piece has matched the stored chunks, so that a refused piece declares nothing.
@@ -226,9 +239,12 @@ class Upload final : public Task::State {
   std::set<std::uint64_t> in_flight_;
   std::uint64_t fingerprint_ = task_.options().request_id;
   std::optional<std::uint64_t> refused_;  ///< a chunk that has other bytes
-  bool resumed_ = false;                  ///< other requests may have written chunks
-  bool unsized_ = false;                  ///< the end of the body declares the size
-  bool checking_ = false;                 ///< no further chunk may start
+  std::uint64_t checked_to_ = 0;          ///< the first chunk whose check has not begun
+  std::uint64_t checks_left_ = 0;
+  bool adds_chunks_ = false;
+  bool resumed_ = false;   ///< other requests may have written chunks
+  bool unsized_ = false;   ///< the end of the body declares the size
+  bool checking_ = false;  ///< no further chunk may start
 };
 
 }  // namespace

@@ -95,7 +95,8 @@ TEST_CASE("docs/protocol.md lists the errors as clients are told them") {
     client.call(1, "kv.get", array("k"));
     CHECK(client.answer_with(port::Failure{.error = {ErrorCode(code), ""}, .acked = {}}) ==
           R"([1,1,{"code":)" + number + R"(,"name":")" + name.substr(1, name.size() - 2) +
-              R"(","message":"","retryable":)" + (retryable == "yes" ? "true" : "false") + R"(,"acked":[]},null])");
+              R"(","message":"","retryable":)" + (retryable == "yes" ? "true" : "false") + R"(,"acked":[])" +
+              (name == "`OVERLOADED`" ? R"(,"retry_after_ms":100)" : "") + "},null]");
     ++code;
   }
   CHECK(code == static_cast<int>(ErrorCode::unauthenticated) + 1);

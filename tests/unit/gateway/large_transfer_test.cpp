@@ -40,7 +40,7 @@ TEST_CASE("an upload resumes until it has ended with a partial chunk") {
   CHECK(store.append(whole, "more").error().code == ErrorCode::invalid);
 }
 
-TEST_CASE("uploads together have 8 chunks in flight, or one each, however fast the clients are") {
+TEST_CASE("uploads together have 16 chunks in flight, or one each, however fast the clients are") {
   for (const std::size_t count : {1, 2, 8, 30}) {
     TinyStore store;
     std::list<ChannelClient> clients;
@@ -58,7 +58,7 @@ TEST_CASE("uploads together have 8 chunks in flight, or one each, however fast t
         in_flight += client.poll().size();
       }
     }
-    CHECK(in_flight == std::max<std::size_t>(count, 8));
+    CHECK(in_flight == std::max<std::size_t>(count, 16));
   }
 }
 
