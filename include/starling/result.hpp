@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <concepts>
 #include <exception>
 #include <functional>
@@ -59,6 +60,7 @@ struct Error {
   Outcome outcome{Outcome::refused};
   std::string message{};             ///< a sentence for people that says what to do
   std::vector<std::string> acked{};  ///< for in_doubt: the ids of the nodes known to have the write
+  std::chrono::milliseconds retry_after{};  ///< for overloaded: how long to wait, if the node has said so
 
   using Bindings = BoundMembers<&Error::code, &Error::outcome, &Error::message, &Error::acked>;
 };

@@ -49,6 +49,9 @@ struct Call {
   std::uint32_t lost{};      ///< attempts that ended with their connection
   Instant attempt_began;
   Instant retry_at;  ///< or begin
+  bool is_held{};   ///< it waits for space in a node's window
+  bool in_window{};  ///< of the node that it has asked
+  bool is_budgeted{};  ///< the next or present attempt is a retry that needs a token
   bool in_doubt{};                       ///< some attempt was
   std::optional<api::Error> last_error;  ///< of the last attempt
 

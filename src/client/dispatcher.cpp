@@ -93,6 +93,7 @@ std::unique_ptr<Call> Dispatcher::take_out(std::uint32_t msgid) {
 }
 
 void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
+  call.is_held = false;
   if (router_.dial_for(call)) disturbed_ = Loop::now();
   call.asked = router_.choose(call);
   if (!call.asked) {
@@ -104,6 +105,7 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   }
   if (const Features missing = call.request.needs() & ~call.asked->features(); missing != 0)
     return finish_failed(msgid, call, missing_features_error(call, missing));
+  if (call.token && !call.watch_until && !admit(msgid, call)) return;
   call.attempt_began = Loop::now();
   if (call.watch_until) {
     // Silence is normal for so long. The endpoint's greetings detect a frozen node meanwhile.
@@ -116,32 +118,76 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   call.asked->send(msgid, with_time(call.request, protocol::retry_age_ms, call.retry_age.value_or(0ms) + elapsed));
 }
 
+bool Dispatcher::admit(std::uint32_t msgid, Call& call) {
+  NodeWindow& window = call.asked->window();
+  if (window.has_space() && (!call.is_budgeted || retries_.take(Loop::now()))) {
+    window.enter();
+    return call.in_window = true;
+  }
+  const Endpoint* node = std::exchange(call.asked, nullptr);
+  // Half of the time is for the attempt. A write in doubt has nothing to lose by a late one, and goes first.
+  const Instant latest = call.deadline - (call.deadline - call.began) / (call.in_doubt ? 10 : 2);
+  if (Loop::now() >= latest) {
+    const std::string words = node->name() + " is overloaded, and this call has waited in vain for its turn";
+    finish_failed(msgid, call, call.last_error.value_or(api::Error{api::ErrorCode::overloaded, {}, words, {}}));
+  } else if (!window.has_space()) {
+    call.is_held = true;
+    call.retry_at = latest;
+    call.in_doubt ? window.waiting.push_front(msgid) : window.waiting.push_back(msgid);
+  }
+  return false;
+}
+
+void Dispatcher::leave_window(Call& call) {
+  if (!std::exchange(call.in_window, false)) return;
+  NodeWindow& window = call.asked->window();
+  window.leave();
+  while (!window.waiting.empty() && window.has_space() && !stopped_) {
+    const auto next = calls_.find(window.waiting.front());
+    window.waiting.pop_front();
+    if (next == calls_.end() || !next->second->is_held) continue;
+    next->second->retry_at = {};
+    attempt(next->first, *next->second);
+  }
+}
+
 void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer) {
   auto found = calls_.find(answer.msgid);
   if (found == calls_.end() || found->second->asked != &endpoint) return;  // it ended, or went elsewhere
   const Call& call = *found->second;
   if (call.effect == Effect::by_request_id && endpoint.last_progress() - call.attempt_began >= slow_write)
     next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
-  if (!answer.failed) return finish(answer.msgid, answer.content);
+  if (!answer.failed) {
+    endpoint.window().on_success(call.attempt_began);
+    retries_.on_success(call.is_budgeted && call.in_window);
+    return finish(answer.msgid, answer.content);
+  }
   api::Error error = decode_error(answer.content);
   if (error.code != api::ErrorCode::unauthenticated)
     return on_attempt_failed(answer.msgid, *found->second, std::move(error));
   // The login has been revoked, and nothing was done. The call waits for another node or a new login.
+  if (std::exchange(found->second->in_window, false)) endpoint.window().leave();
   found->second->asked = nullptr;
   found->second->last_error = error;
   endpoint.log_in_again(error.message);
 }
 
 void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error error) {
+  const bool is_overloaded = error.code == api::ErrorCode::overloaded;
+  if (is_overloaded && call.in_window) call.asked->window().on_overloaded(call.attempt_began, Loop::now());
+  leave_window(call);
   const Endpoint* asked = std::exchange(call.asked, nullptr);
+  call.is_budgeted = may_be_overload(error.code);
   ++call.attempts;
   if (error.outcome == api::Outcome::in_doubt) call.in_doubt = true;
   if (hints_at_change(error.code)) next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   const bool too_few = error.code == api::ErrorCode::unavailable || error.code == api::ErrorCode::timed_out;
   if (too_few && call.fallback) call.request = std::move(*std::exchange(call.fallback, {}));
-  const Duration pause = pause_before_retry(error.code, call.attempts, random_);
+  const Duration pause = pause_before_retry(error, call.attempts, random_);
   call.retry_at = Loop::now() + (call.watch_until ? watch_pause_factor * pause : pause);
-  if (!worth_repeating(call.effect, error, asked != nullptr) || call.retry_at >= call.deadline)
+  // The next attempt may wait as long in the node's queue, and then needs time for its work.
+  const Duration needed = is_overloaded && !call.watch_until ? 2 * (Loop::now() - call.attempt_began) : Duration();
+  if (!worth_repeating(call.effect, error, asked != nullptr) || call.retry_at + needed >= call.deadline)
     return finish_failed(msgid, call, std::move(error));
   tell({.kind = api::Client::Event::Kind::repeated,
         .method = call.name(),
@@ -161,6 +207,7 @@ void Dispatcher::finish_failed(std::uint32_t msgid, Call& call, api::Error error
 void Dispatcher::finish(std::uint32_t msgid, api::Result<wire::Reader> result) {
   // Out of the map first: who hears of it may start the next call.
   std::unique_ptr<Call> call = take_out(msgid);
+  leave_window(*call);
   router_.on_finished(*call);
   if (call->session) sessions_.keep(*call->session);
   if (call->watch_until) --watches_;
@@ -263,7 +310,8 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
     return finish_failed(msgid, call, {api::ErrorCode::timed_out, {}, "its caller has stopped it", {}});
   }
   if (!call.asked && now < call.deadline) return attempt(msgid, call);
-  if (!call.asked) return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error());
+  if (!call.asked)
+    return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error());
   // Others are asked first for a while. The calls of others there have their own time.
   if (call.asked->last_progress() < call.attempt_began) call.asked->doubt();
   std::string words = "the node did not answer in time";
@@ -314,7 +362,8 @@ void Dispatcher::on_ring(api::RingInfo ring) {
   const std::uint64_t epoch = ring.epoch, known = router_.view().epoch();
   if (router_.learn(std::move(ring))) disturbed_ = Loop::now();
   if (epoch > known) tell({.kind = api::Client::Event::Kind::ring_changed, .what = std::to_string(epoch)});
-  if (router_.view().known()) next_refresh_ = Loop::now() + (router_.reaches_all_members() ? ring_refresh_period : search_period);
+  if (router_.view().known())
+    next_refresh_ = Loop::now() + (router_.reaches_all_members() ? ring_refresh_period : search_period);
   warn_of_unknown_zone();
   if (known == 0) attempt_unsent();
 }

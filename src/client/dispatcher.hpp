@@ -45,6 +45,10 @@ class Dispatcher final : private Endpoint::Listener {
   std::unique_ptr<Call> take_out(std::uint32_t msgid);
   /// Sends it to a node, or leaves it waiting.
   void attempt(std::uint32_t msgid, Call& call);
+  /// Returns whether the call may go to its node now. Otherwise the call waits, or has ended.
+  bool admit(std::uint32_t msgid, Call& call);
+  /// Gives the call's place in its node's window to those that wait.
+  void leave_window(Call& call);
   /// Does it for each of the calls that are under way as it begins, if it still is in its turn: what one is told may
   /// end others, or the client.
   void for_calls(auto matches, auto act);
@@ -73,6 +77,7 @@ class Dispatcher final : private Endpoint::Listener {
   std::vector<Calls::node_type> spare_;  ///< entries of calls that have ended, for the next ones
   CallPool call_pool_;
   WriteSessions sessions_;
+  RetryBudget retries_;
   std::size_t watches_{};  ///< among calls_
   std::uint32_t last_msgid_{};
   std::atomic<Instant> disturbed_{};

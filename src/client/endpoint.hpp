@@ -9,6 +9,7 @@
 #include "client/credentials.hpp"
 #include "client/loop.hpp"
 #include "client/request.hpp"
+#include "client/throttle.hpp"
 
 namespace starling::client {
 
@@ -60,6 +61,7 @@ class Endpoint final : private Connection::Listener {
   /// A request has waited here in vain, and the node has shown no life since.
   bool is_doubted() const { return doubted_; }
   void doubt() { doubted_ = true; }
+  NodeWindow& window() { return window_; }
 
   /// A dormant endpoint is a known address that no call has needed yet. It does not connect.
   bool dormant() const { return dormant_; }
@@ -98,6 +100,7 @@ class Endpoint final : private Connection::Listener {
   std::string client_name_;
   Duration patience_;
   Connection connection_;
+  NodeWindow window_;
   security::Login login_;  ///< of this connection; empty without TLS
   bool dormant_{};
   bool trying_{};

@@ -60,6 +60,8 @@ api::Error client::decode_error(wire::Reader error) {
     if (field.name == "name") decoded.code = code_named(field.value.bytes());
     field("message", decoded.message);
     field("acked", decoded.acked);
+    if (field.name == "retry_after_ms")
+      decoded.retry_after = std::chrono::milliseconds(std::min<std::uint64_t>(field.value.natural(), 60'000));
   });
   decoded.outcome = outcome_of(decoded.code);
   return decoded;

@@ -99,7 +99,8 @@ struct Client::Impl {
       call->token = method.target == Target::proposer ? atomic_token_of(bucket, key) : token_of(bucket, key);
     }
     if (method.effect != Effect::once)  // leaves time for a failover
-      call->attempt_timeout = std::min(call->attempt_timeout, Duration(background.options().attempt_timeout));
+      call->attempt_timeout = std::min(call->attempt_timeout, Duration(background.options().attempt_timeout) +
+                                                                  time_to_carry(call->request.params().size()));
     call->stop = options.stop;
     return call;
   }

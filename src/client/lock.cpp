@@ -84,7 +84,7 @@ class Lock::Lease {
                      name_.c_str(), reason.message.c_str());
       }
       if (!taken || polls() || !await_turn(std::min(renew_place_at, deadline), options.stop)) {
-        const Duration pause = pause_before_retry(ErrorCode::overloaded, attempts, jitter);
+        const Duration pause = pause_before_retry({ErrorCode::overloaded}, attempts, jitter);
         sleep_until(std::min(LeaseClock::now() + pause, deadline), options.stop);
       }
       // A poller has not seen the key since its pause began, and tries once more.

@@ -15,10 +15,15 @@ bool worth_repeating(protocol::Effect effect, const api::Error& error, bool sent
   return is_outage(error) && (effect != protocol::Effect::once || !sent);
 }
 
-Duration pause_before_retry(api::ErrorCode code, std::uint32_t attempts, Random& random) {
-  if (code == api::ErrorCode::connection_lost && attempts <= 1) return 0ms;
-  Duration longest = std::min<Duration>(10ms * (1 << std::min(attempts, 5U)), 250ms);
-  return longest / 2 + Duration(random.below(static_cast<std::uint64_t>((longest / 2).count())));
+bool may_be_overload(api::ErrorCode code) {
+  return code == api::ErrorCode::overloaded || code == api::ErrorCode::timed_out || code == api::ErrorCode::in_doubt;
+}
+
+Duration pause_before_retry(const api::Error& error, std::uint32_t attempts, Random& random) {
+  if (error.code == api::ErrorCode::connection_lost && attempts <= 1) return 0ms;
+  const Duration least =
+      std::max<Duration>(std::min<Duration>(5ms * (1 << std::min(attempts, 5U)), 125ms), error.retry_after);
+  return least + Duration(random.below(static_cast<std::uint64_t>(least.count())));
 }
 
 api::Error final_error(api::Error last, bool was_in_doubt) {

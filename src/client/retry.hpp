@@ -16,10 +16,18 @@ bool is_outage(const api::Error& error);
 /// socket (else nobody can have seen it).
 bool worth_repeating(protocol::Effect effect, const api::Error& error, bool sent);
 
+/// Returns whether a retry after this error counts against the client's budget.
+bool may_be_overload(api::ErrorCode code);
+
 /// How long to wait before attempt number `attempts` + 1: nothing after the first failure by a lost
 /// connection (another node is asked), else growing, with jitter, so that a crowd of clients does
-/// not come back in step.
-Duration pause_before_retry(api::ErrorCode code, std::uint32_t attempts, Random& random);
+/// not come back in step. It is at least the time that the node has asked for.
+Duration pause_before_retry(const api::Error& error, std::uint32_t attempts, Random& random);
+
+/// Returns the time that an attempt gets for the size of its request: a second for each megabyte of a large one.
+inline Duration time_to_carry(std::size_t bytes) {
+  return bytes > std::size_t{64} * 1024 ? static_cast<Duration::rep>(bytes / 1000) * 1ms : 0ms;
+}
 
 /// What the caller is told at the end: a write that was in doubt once stays in doubt, whatever a
 /// later attempt was told.

@@ -59,7 +59,7 @@ class AdaptiveWindow {
   explicit AdaptiveWindow(std::size_t limit) : limit_(limit) {}
   std::size_t size() const { return size_; }
   void update(Duration took) {
-    if (took < std::chrono::milliseconds(500)) size_ = std::min(size_ * 2, limit_);
+    if (took < std::chrono::seconds(1)) size_ = std::min(size_ * 2, limit_);
     if (took > std::chrono::seconds(2)) size_ = 1;
   }
 

@@ -57,7 +57,8 @@ struct Upload::State {
   /// Calls a method that takes only the upload's key or token, and waits for the result.
   template <class T>
   Result<T> ask(const protocol::Method& method, std::string_view subject) {
-    return impl.run<T>(new_transfer(impl, method, {subject}, {.bucket = options.bucket, .timeout = options.timeout}));
+    const WriteOptions own{.bucket = options.bucket, .w = options.w, .timeout = options.timeout};
+    return impl.run<T>(new_transfer(impl, method, {subject}, own));
   }
 
   Result<void> begin() {

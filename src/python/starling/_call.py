@@ -21,6 +21,7 @@ class Call:
         self.attempt_started = 0.0
         self.tried: List[Node] = []  # the node of each failed attempt
         self.retry_at = 0.0
+        self.is_held = False  # it waits for space in a node's window
         self.spread = 0.0  # the range of the last random delay of a waiting call
         self.in_doubt: Optional[Error] = None  # the error of an attempt that may have been applied
         self.result: Any = None
@@ -31,6 +32,16 @@ class Call:
     @property
     def deadline(self) -> float:
         return self.started + self.timeout
+
+    @property
+    def latest_start(self) -> float:
+        """When the call stops waiting for an overloaded node. A write in doubt loses nothing by a late attempt."""
+        return self.deadline - self.timeout / (10 if self.in_doubt else 2)
+
+    @property
+    def is_budgeted(self) -> bool:
+        """Whether the next or present attempt is a retry that may add to an overload."""
+        return self.error is not None and self.error.name in ("OVERLOADED", "TIMED_OUT", "IN_DOUBT")
 
     @property
     def first_sent(self) -> float:

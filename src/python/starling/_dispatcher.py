@@ -16,6 +16,7 @@ from ._node import Node, State
 from ._parked import Parked
 from ._protocol import Request, Response, Retry
 from ._router import Cluster, Router
+from ._throttle import RetryBudget
 
 TICK = 0.02  # the longest interval between calls of tick() while a call is active
 _IDLE_TICK = 0.2  # while all calls are parked
@@ -55,6 +56,7 @@ class Dispatcher:
         self._router = Router(cluster)
         self._calls: Dict[int, Call] = {}
         self._parked = Parked(self._calls)
+        self._retries = RetryBudget()
         self._last_msgid = 0
         self._refreshing = False
         self._ring_requested = 0.0
@@ -149,7 +151,7 @@ class Dispatcher:
 
     def _advance_waiting(self, now: float) -> None:
         for msgid, call in list(self._calls.items()):
-            if call.node is None:
+            if call.node is None and msgid in self._calls:
                 self._advance(msgid, call, now)
 
     def _advance(self, msgid: int, call: Call, now: float) -> None:
@@ -162,6 +164,8 @@ class Dispatcher:
             if call.request.features and not set(call.request.features).issubset(node.features):
                 call.node = node
                 return self._attempt_failed(msgid, call, _too_old(node, call.request), now)
+            if call.request.token is not None and not call.request.waits and not self._admit(msgid, call, node, now):
+                return None
             if failure := call.error or call.in_doubt:
                 _log_retry(call.request.method, node, failure)
             call.node, call.attempt_started = node, now
@@ -173,6 +177,30 @@ class Dispatcher:
                 self._parked.park(msgid, call.deadline)
         elif call.request.waits:
             self._parked.postpone(msgid, max(now, call.retry_at))
+
+    def _admit(self, msgid: int, call: Call, node: Node, now: float) -> bool:
+        """Returns whether the call may go to the node now. Otherwise the call waits, or has ended."""
+        window, call.is_held = node.window, False
+        if window.has_space and (not call.is_budgeted or self._retries.take(now)):
+            window.in_flight.add(msgid)
+            return True
+        if now >= call.latest_start:
+            words = f"{node} is overloaded, and this call has waited in vain for its turn"
+            self._calls.pop(msgid).finish(now, error=call.error or Refused("OVERLOADED", words))
+        elif not window.has_space:
+            call.is_held, call.retry_at = True, call.latest_start
+            window.waiting.insert(0 if call.in_doubt else len(window.waiting), msgid)
+        return False
+
+    def _leave_window(self, msgid: int, node: Node, now: float) -> None:
+        """Gives the place of an attempt that has ended to the calls that wait."""
+        window = node.window
+        window.in_flight.discard(msgid)
+        while window.waiting and window.has_space:
+            call = self._calls.get(waiting := window.waiting.popleft())
+            if call and call.is_held:
+                call.is_held, call.retry_at = False, now
+                self._advance(waiting, call, now)
 
     def _choose(self, call: Call, now: float) -> Optional[Node]:
         """Returns the best connected node that the call has tried least, and dials a better one if there is any."""
@@ -200,6 +228,9 @@ class Dispatcher:
         if error:
             return self._attempt_failed(response.msgid, call, error, now)
         node.write_latency.end(response.msgid, now)
+        node.window.on_success(call.attempt_started)
+        self._retries.on_success(call.is_budgeted)
+        self._leave_window(response.msgid, node, now)
         self._calls.pop(response.msgid).finish(now, response.result)
 
     def _attempt_timed_out(self, msgid: int, call: Call, node: Node, now: float) -> None:
@@ -213,6 +244,12 @@ class Dispatcher:
         if isinstance(error, InDoubt):
             call.in_doubt = error  # before `node` is cleared: Call.restarted() must see one of the two
         call.node.write_latency.end(msgid, now)
+        needed = 0.0
+        if error.name == "OVERLOADED" and msgid in call.node.window.in_flight:
+            call.node.window.on_overloaded(call.attempt_started, now)
+            call.node.last_progress = now  # it has yet to read the calls behind this one
+            needed = 2 * (now - call.attempt_started)  # for as long a wait at the node, and then for the work
+        self._leave_window(msgid, call.node, now)
         call.tried.append(call.node)
         if call.request.is_scan:
             call.node.scan_failed_at = now
@@ -222,7 +259,7 @@ class Dispatcher:
         if error.name in ("UNAVAILABLE", "TIMED_OUT") and call.request.fallback_params:
             call.request = call.request._replace(params=call.request.fallback_params)
         may_repeat = call.request.retry is not Retry.NEVER or call.request.retries_refusals and not call.in_doubt
-        if not _is_worth_retrying(error) or not may_repeat or call.retry_at >= call.deadline:
+        if not _is_worth_retrying(error) or not may_repeat or call.retry_at + needed >= call.deadline:
             self._calls.pop(msgid).finish(now, error=error)
         elif call.request.waits:
             self._parked.postpone(msgid, call.retry_at)
@@ -339,10 +376,11 @@ def _log_retry(method: str, node: Node, error: Error) -> None:
 
 
 def _backoff(error: Error, attempts: int) -> float:
-    """Returns an exponential delay with jitter; none after the first lost connection."""
+    """Returns an exponential delay, or the one asked for, with jitter; none after the first lost connection."""
     if error.name == "CONNECTION_LOST" and attempts <= 1:
         return 0.0
-    return min(0.01 * (1 << min(attempts, 5)), 0.25) * random.SystemRandom().uniform(0.5, 1.0)
+    least = max(min(0.005 * (1 << min(attempts, 5)), 0.125), error.retry_after)
+    return least * random.SystemRandom().uniform(1.0, 2.0)
 
 
 def _is_worth_retrying(error: Error) -> bool:

@@ -42,6 +42,8 @@ _UNKNOWN = ErrorKind(0)
 class Error(Exception):
     """The base of Refused, InDoubt, BatchFailed and LockError."""
 
+    retry_after = 0.0  #: for OVERLOADED: the seconds to wait, if the node has said so
+
     def __init__(self, name: str, message: str, acked: Tuple[str, ...] = (), code: int = 0,
                  retryable: Optional[bool] = None) -> None:
         super().__init__(name, message)
@@ -107,9 +109,12 @@ def decode_error(error: object) -> Error:
     """Decodes an error in map or string form."""
     if isinstance(error, Mapping):
         acked = error.get("acked")
-        return new_error(str(error.get("name", "MALFORMED")), str(error.get("message", "")),
-                         tuple(str(node) for node in acked) if isinstance(acked, list) else (),
-                         int(error.get("code") or 0), error.get("retryable"))
+        decoded = new_error(str(error.get("name", "MALFORMED")), str(error.get("message", "")),
+                            tuple(str(node) for node in acked) if isinstance(acked, list) else (),
+                            int(error.get("code") or 0), error.get("retryable"))
+        if isinstance(wait_ms := error.get("retry_after_ms"), int):
+            decoded.retry_after = wait_ms / 1000
+        return decoded
     text = error.decode(errors="backslashreplace") if isinstance(error, bytes) else str(error)
     name, _, message = text.partition(" ")
     return new_error(name, message)

@@ -65,7 +65,7 @@ class Upload:
         calls = [_transfer_call(self._ops, method, *params, **options)]
         yield calls
         [call] = calls
-        if call.elapsed < 0.5:
+        if call.elapsed < 1:
             self._write_bytes = min(self._write_bytes * 2, self._piece * 2, _WRITE_BYTES_MAX)
         elif call.elapsed > 2:
             self._write_bytes = self._piece  # a slow network
@@ -78,7 +78,7 @@ class Upload:
             self._context = (yield from self._ops.read(self._key, for_write=True)).context
         if not token:
             return 0
-        found = yield from self._request("kv.upload_find", token, w=None)
+        found = yield from self._request("kv.upload_find", token)
         self._advance(found)
         if found.get("key", self._key) != self._key:
             raise Refused("INVALID", "go_on belongs to the upload of another key")
@@ -114,7 +114,7 @@ class Upload:
     def _send(self, minimum: int) -> Steps[None]:
         """Sends from the buffer while it holds at least `minimum` bytes."""
         if not self.reached.token:
-            self._advance((yield from self._request("kv.upload_begin", self._key, w=None)))
+            self._advance((yield from self._request("kv.upload_begin", self._key)))
         while len(self._buffer) >= minimum and self._buffer:
             count = min(self._write_bytes, len(self._buffer))
             if count > self._piece:
@@ -141,7 +141,7 @@ class Upload:
         """Discards the stored pieces. If that fails, the upload expires by itself."""
         if self.reached.token:
             with suppress(Error):
-                yield from self._request("kv.upload_abort", self.reached.token, w=None)
+                yield from self._request("kv.upload_abort", self.reached.token)
 
 
 class Download:

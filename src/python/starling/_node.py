@@ -7,6 +7,7 @@ from typing import Dict, List, Tuple
 
 from ._arguments import wrong_type
 from ._protocol import Responses, pack
+from ._throttle import NodeWindow
 
 Address = Tuple[str, int]
 
@@ -70,6 +71,7 @@ class Node:
         self.pinged_at = 0.0
         self.ping_timeout = 0.0
         self.write_latency = WriteLatency()
+        self.window = NodeWindow()
         self.responses = Responses()
 
     @property

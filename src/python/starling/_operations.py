@@ -53,6 +53,11 @@ class _Budget:
         self.left = max(self.left - seconds, 0.001)
         self.attempt = min(self.left, self.attempt)
 
+    def carry(self, size: int) -> None:
+        """Gives each attempt a second for each megabyte of a large value."""
+        if size > 64 * 1024:
+            self.attempt = min(self.left, self.attempt + size // 1000 / 1000)
+
     @property
     def node_ms(self) -> int:
         return protocol.node_timeout_ms(self.attempt)
@@ -132,6 +137,7 @@ class Operations:
 
     def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
                request_id: int = 0) -> Steps[Written]:
+        budget.carry(len(value or b""))
         request = self._write_request(key, value, context, budget, request_id)
         return protocol.written_of((yield from self._request(request, budget)))
 

@@ -51,14 +51,14 @@ TEST_CASE("only what may pass is repeated, and nothing without an id once it was
 
 TEST_CASE("pauses grow, stay bounded, and differ") {
   Random random(1);
-  CHECK(pause_before_retry(api::ErrorCode::connection_lost, 1, random) == 0ms);
+  CHECK(pause_before_retry({api::ErrorCode::connection_lost}, 1, random) == 0ms);
   for (std::uint32_t attempts = 1; attempts < 40; ++attempts) {
-    Duration pause = pause_before_retry(api::ErrorCode::overloaded, attempts, random);
+    Duration pause = pause_before_retry({api::ErrorCode::overloaded}, attempts, random);
     CHECK(pause >= 10ms);
     CHECK(pause <= 250ms);
   }
-  CHECK(pause_before_retry(api::ErrorCode::overloaded, 9, random) !=
-        pause_before_retry(api::ErrorCode::overloaded, 9, random));
+  CHECK(pause_before_retry({api::ErrorCode::overloaded}, 9, random) !=
+        pause_before_retry({api::ErrorCode::overloaded}, 9, random));
 }
 
 }  // namespace
