@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "flow/work.hpp"
+#include "sim/links.hpp"
 #include "storage/unsynced_puts.hpp"
 
 namespace starling::sim {
@@ -34,8 +36,9 @@ Result<storage::BootRecord> Disk::open() {
   if (!engine) return std::unexpected(std::move(engine.error()));
   engine_ = *engine;
   if (auto intact = check_at_start_ ? engine_->check() : Result<>{}; !intact) return std::unexpected(intact.error());
-  auto record = storage::boot(*engine_, random_, storage::Durability::full,
-                              {.now = place_, .machine = directory_->machine_starts(), .restored = restored_}, sending_);
+  auto record =
+      storage::boot(*engine_, random_, storage::Durability::full,
+                    {.now = place_, .machine = directory_->machine_starts(), .restored = restored_}, sending_);
   if (!record) return record;
   const storage::ShardOptions options{.digests = 16, .clock = [&agenda = agenda_] { return agenda.now(); }};
   auto shard = storage::Shard::open(*engine_, random_.fork(), options, std::move(record->trees));
@@ -95,11 +98,18 @@ Duration Disk::draw_duration() {
   return takes;
 }
 
+Duration Disk::time_to_write(const std::vector<storage::Command>& commands) const {
+  if (speed_.rate == 0) return {};
+  std::uint64_t work = 0;
+  for (const storage::Command& command : commands) work += flow::work_of(command);
+  return time_at(speed_.rate, work);
+}
+
 void Disk::begin() {
   is_running_ = true;
   running_ = std::exchange(waiting_, {});
   running_tickets_ = std::exchange(waiting_tickets_, {});
-  const Duration takes = draw_duration();
+  const Duration takes = draw_duration() + time_to_write(running_);
   if (sending_ == storage::Sending::before_sync) write_and_tell();
   agenda_.after(takes, [this, life = life_] {
     if (life == life_) run();

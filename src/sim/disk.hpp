@@ -20,6 +20,7 @@ struct DiskSpeed {
   Duration commit_spread = 400us;
   std::uint32_t slow_per_mille = 0;  ///< some commits take much longer
   Duration slow_max = 300ms;
+  std::uint64_t rate = 0;  ///< bytes per second, as flow::work_of() counts them; 0: unlimited
 
   friend bool operator==(const DiskSpeed&, const DiskSpeed&) = default;
 };
@@ -90,6 +91,8 @@ class Disk {
   bool stalled() const { return agenda_.now() < stalled_until_; }
   /// Returns whether a put or a merge waits for the disk.
   bool is_writing() const;
+  /// Returns how long the work that has not begun will take at the disk's rate.
+  Duration backlog() const { return time_to_write(waiting_); }
   DiskSpeed& speed() { return speed_; }
 
   Answered on_answered;
@@ -104,6 +107,7 @@ class Disk {
   bool passes_sync(const storage::Command& command) const;
   void begin();
   Duration draw_duration();
+  Duration time_to_write(const std::vector<storage::Command>& commands) const;
   void read_at(Instant at, std::shared_ptr<storage::DiskReads> reads);
   void resume();
   /// Writes the running batch, and syncs it if `syncs`.

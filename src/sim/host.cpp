@@ -98,7 +98,9 @@ void Host::end_process() {
   ++life_;
   ready_ = false;
   frozen_ = false;
+  is_busy_ = false;
   kept_.clear();
+  queued_.clear();
   told_of_.clear();
   network_.on_down(index_);
   for (auto& [token, waiting] : std::exchange(asked_, {}))
@@ -141,7 +143,21 @@ void Host::ask(port::ClientRequest request, Answered answered) {
 void Host::receive(port::Event event) {
   if (!up()) return;
   if (frozen_) return kept_.push_back(std::move(event));
+  if (loop_unit_ == Duration()) return step(std::move(event));
+  queued_.emplace_back(agenda_.now(), std::move(event));
+  if (!is_busy_) take_queued();
+}
+
+void Host::take_queued() {
+  is_busy_ = !queued_.empty();
+  if (!is_busy_) return;
+  port::Event event = std::move(queued_.front().second);
+  queued_.pop_front();
+  const std::uint64_t life = life_, before = loop_units_;
   step(std::move(event));
+  agenda_.after(loop_unit_ * static_cast<Duration::rep>(loop_units_ - before), [this, life] {
+    if (life == life_) take_queued();
+  });
 }
 
 std::optional<Instant> Host::told_of(Epoch epoch) const {
@@ -159,6 +175,10 @@ void Host::step(port::Event event) {
   port::Outbox out;
   node_->set_wall_time(clock_.wall());
   node_->step(std::move(event), clock_.now(), out);
+  ++loop_units_;
+  for (const auto& effect : out.effects())
+    if (std::holds_alternative<port::SendMessage>(effect) || std::holds_alternative<port::Store>(effect))
+      loop_units_ += 4;
   carry_out(out);
 }
 

@@ -35,12 +35,18 @@ class Host final : public Endpoint {
   /// SIGSTOP and SIGCONT: all that arrives meanwhile arrives afterwards.
   void freeze() { frozen_ = true; }
   void thaw();
+  /// Gives the event loop a rate: events then queue while it is busy. A step takes one unit of time, and four more for
+  /// each message or command that it sends.
+  void limit_loop(Duration unit) { loop_unit_ = unit; }
+  std::uint64_t loop_units() const { return loop_units_; }
+  /// Returns how long the next event has waited.
+  Duration loop_backlog() const { return queued_.empty() ? Duration() : agenda_.now() - queued_.front().first; }
   /// Listens elsewhere from the next start on.
   void move_to(Address peer) { config_.peer = peer; }
   /// Returns the configuration for the next start.
   node::Config& config() { return config_; }
   /// Reports this usage from now until the process ends.
-  void set_usage(const wire::Usage& usage) { node_->set_usage(usage); }
+  void set_usage(const wire::Usage& usage) { node_->set_usage(usage, clock_.now()); }
   /// Changes the address of the running node.
   void renumber(Address peer);
   /// Names this zone and machine from the next start on.
@@ -106,6 +112,7 @@ class Host final : public Endpoint {
 
  private:
   void step(port::Event event);
+  void take_queued();
   void carry_out(port::Outbox& out);
   void arm(port::Ticket ticket, Instant at);
   void end_process();
@@ -127,6 +134,10 @@ class Host final : public Endpoint {
   bool failed_to_open_{};
   bool release_pinned_{};
   std::deque<port::Event> kept_;
+  Duration loop_unit_{};
+  std::uint64_t loop_units_{};
+  bool is_busy_{};
+  std::deque<std::pair<Instant, port::Event>> queued_;
   std::map<Epoch, Instant> told_of_;
   std::optional<port::Halt> halted_;
   std::map<port::ClientToken, Answered> asked_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -10,6 +11,11 @@
 namespace starling::sim {
 
 using HostIndex = std::size_t;
+
+/// Returns how long so many bytes take at a rate per second.
+inline Duration time_at(std::uint64_t rate, std::uint64_t bytes) {
+  return Duration(1s) * static_cast<Duration::rep>(bytes) / static_cast<Duration::rep>(rate);
+}
 
 /// How the network is everywhere. A fault that makes it worse adds to it, and takes the same away again:
 /// so what overlaps adds up, and each part of it ends in its own time.
@@ -40,6 +46,15 @@ class Links {
   /// Large packets are lost and small ones pass, as where a tunnel has less room than the network cards believe.
   void narrow(HostIndex from, HostIndex to) { ++links_[{from, to}].narrow; }
   void widen(HostIndex from, HostIndex to) { --links_[{from, to}].narrow; }
+  /// The connections share so many bytes per second, and queue for them.
+  void limit(HostIndex from, HostIndex to, std::uint64_t rate) { links_[{from, to}].rate = rate; }
+  bool is_limited(HostIndex from, HostIndex to) const { return find(from, to).rate != 0; }
+  /// Queues bytes at a limited link, and returns when the last of them has left.
+  Instant transmit(HostIndex from, HostIndex to, std::size_t bytes, Instant now) {
+    Link& link = links_[{from, to}];
+    return link.busy_until = std::max(link.busy_until, now) + time_at(link.rate, bytes);
+  }
+  Instant busy_until(HostIndex from, HostIndex to) const { return find(from, to).busy_until; }
   void mend_all() { links_.clear(); }
   bool any_wrong() const { return !links_.empty(); }
 
@@ -61,6 +76,8 @@ class Links {
     int clogged{};
     int narrow{};
     Duration slowness{};
+    std::uint64_t rate{};
+    Instant busy_until{};
   };
   Link find(HostIndex from, HostIndex to) const {
     const auto found = links_.find({from, to});

@@ -207,6 +207,12 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::returned_without_resync, "returned_without_resync", "an excluded member serves its old rows", needs_history},
     {Bug::old_proposal_kept, "old_proposal_kept", "a resync keeps a failed proposal of a swept key", needs_history},
     {Bug::silent_link_kept, "silent_link_kept", "a connection that says nothing any more is not given up"},
+    {Bug::disk_not_limited, "disk_not_limited", "writes go to the disk however long its queue is", needs_history},
+    {Bug::link_not_limited, "link_not_limited", "writes go to a peer however long the link's queue is", needs_history},
+    {Bug::loop_not_limited, "loop_not_limited", "requests begin however late the event loop is", needs_history},
+    {Bug::late_request_kept, "late_request_kept", "a request waits until its deadline", needs_history},
+    {Bug::page_asked_twice, "page_asked_twice", "a page is asked for again after a fixed time", needs_history},
+    {Bug::hung_replica_awaited, "hung_replica_awaited", "a forwarded write waits for a hung replica", needs_history},
 });
 
 }  // namespace

@@ -13,6 +13,7 @@ constexpr Duration retry_after = 50ms;
 constexpr Duration first_retry = 200ms;
 constexpr Duration first_syn_retry = 1s;
 constexpr int doublings_max = 9;
+constexpr std::size_t packet_bytes = 16'384;  ///< on a limited link
 /// As the runtime sets it: see runtime/net/stream.cpp.
 constexpr Duration user_timeout = 30s;
 
@@ -115,11 +116,23 @@ void Tcp::accept(ConnectionId id, const Address& to) {
 void Tcp::write(ConnectionId id, int side, Bytes bytes) {
   Connection& connection = connections_.at(id);
   Direction& way = connection.ways[side];
-  Instant due = agenda_.now() + machines_.delay(connection.hosts[side], connection.hosts[1 - side]);
-  if (!way.packets.empty()) due = std::max(due, way.packets.back().due);
-  machines_.count_sent(connection.hosts[side], bytes.size());
+  const HostIndex from = connection.hosts[side], to = connection.hosts[1 - side];
+  const Duration delay = machines_.delay(from, to);
+  machines_.count_sent(from, bytes.size());
   way.bytes += bytes.size();
-  way.packets.push_back({due, std::move(bytes)});
+  const auto send = [&](Instant leaves, Bytes packet) {
+    way.packets.push_back(
+        {std::max(leaves + delay, way.packets.empty() ? leaves : way.packets.back().due), std::move(packet)});
+  };
+  if (links_.is_limited(from, to)) {
+    for (std::size_t first = 0; first < bytes.size(); first += packet_bytes) {
+      Bytes packet = bytes.substr(first, packet_bytes);
+      const Instant leaves = links_.transmit(from, to, packet.size(), agenda_.now());
+      send(leaves, std::move(packet));
+    }
+  } else {
+    send(agenda_.now(), std::move(bytes));
+  }
   pump_later(id, side, way.packets.front().due);
 }
 

@@ -33,7 +33,7 @@ class Machines {
 /// acknowledgements, and a 30-second timeout.
 class Tcp {
  public:
-  Tcp(Agenda& agenda, const Links& links, Machines& machines) : agenda_(agenda), links_(links), machines_(machines) {}
+  Tcp(Agenda& agenda, Links& links, Machines& machines) : agenda_(agenda), links_(links), machines_(machines) {}
 
   std::unique_ptr<links::Socket> dial(HostIndex from, const Address& to);
   /// Prepares for a process's exit. Its last output is lost unless `has_sent`.
@@ -89,7 +89,7 @@ class Tcp {
   std::size_t unacknowledged(ConnectionId id, int side);
 
   Agenda& agenda_;
-  const Links& links_;
+  Links& links_;
   Machines& machines_;
   std::map<ConnectionId, Connection> connections_;
   ConnectionId last_connection_{};

@@ -25,6 +25,7 @@
 #include "sim/maintenance.hpp"
 #include "sim/moves.hpp"
 #include "sim/pipeline_clients.hpp"
+#include "sim/pressure.hpp"
 #include "sim/recovery.hpp"
 #include "sim/rings.hpp"
 #include "sim/user_admins.hpp"
@@ -388,7 +389,7 @@ TrialResult run_trial(const TrialConfig& config) {
   mallopt(M_MMAP_MAX, 0);
   mallopt(M_TRIM_THRESHOLD, 1 << 30);
 #endif
-  return Trial(config).run();
+  return config.pressure ? run_under_pressure(config) : Trial(config).run();
 }
 
 std::map<std::size_t, Fault> faults_of(const TrialConfig& config) { return Trial(config).faults(); }

@@ -28,6 +28,7 @@ struct TrialConfig {
   bool data_model{};  ///< likewise atomic keys, expiry and overwrite
   bool lost_state{};  ///< likewise rollbacks or damage, also between the stages of a ring change
   bool maintenance{};  ///< no faults but the steps of an operator (maintenance.hpp)
+  bool pressure{};  ///< no faults but a limit of capacity (pressure.hpp); the other options are ignored
   std::optional<bool> collections{};  ///< whether clients use them; without it the seed decides
   std::uint32_t replicas = 3;
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the

@@ -1,11 +1,15 @@
 # The first tier has the seeds after those of seeds_test.cpp.
 test('fifty seeds', kvsim, args: ['--seed', '201', '--seeds', '50'], suite: ['scenarios', 'sim'], timeout: 600)
 
-test('scenarios', executable('scenarios',
+scenarios = executable('scenarios',
   'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
-  dependencies: [sim, optimised_test_main]), suite: ['scenarios', 'deep'], priority: 2, timeout: 1800)  # the longest begins first
+  dependencies: [sim, optimised_test_main])
+test('scenarios', scenarios, args: '--test-case-exclude=known fault*', suite: ['scenarios', 'deep'], timeout: 1800,
+  priority: 2)  # the longest begins first
+test('a cluster serves at new addresses while its nodes dial each other', scenarios, args: '--test-case=known fault*',
+  suite: ['scenarios', 'deep', 'known_fault'])
 
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.
 # `mutants` prints how each planted bug was caught: by which seed, or by a history of its own.
@@ -21,9 +25,12 @@ foreach subject : subjects
 endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
 foreach subject : subjects
-  test(subject.replace('_', ' '), by_subject, args: '--source-file=*/@0@_test.cpp'.format(subject), timeout: 1800,
+  test(subject.replace('_', ' '), by_subject, timeout: 1800,
+    args: ['--source-file=*/@0@_test.cpp'.format(subject), '--test-case-exclude=known fault*'],
     suite: ['scenarios', 'deep'], priority: subject == 'mutants' ? 1 : 0)
 endforeach
+test('a rolled-back node accepts the contexts of the cluster', by_subject, args: '--test-case=known fault*',
+  suite: ['scenarios', 'deep', 'known_fault'])
 
 foreach replicas : ['3', '5']
   test('lost state with N = ' + replicas, kvsim, suite: ['scenarios', 'deep'], timeout: 600, args: ['--seeds', '20', '--lost-state',
@@ -31,6 +38,7 @@ foreach replicas : ['3', '5']
 endforeach
 
 test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: ['scenarios', 'deep'], timeout: 600)
+test('pressure', kvsim, args: ['--seed', '101', '--seeds', '30', '--pressure'], suite: ['scenarios', 'deep'], timeout: 600)
 test('scale', kvsim, args: ['--scale', '40'], suite: ['scenarios', 'deep'], timeout: 300)
 
 # The saved index points into a missing segment for the number of the oldest one.
@@ -62,28 +70,6 @@ foreach name, arguments : {
   test(name, kvsim, args: arguments, suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
-# Seeds that break a rule.
-lost_state = ['--nodes', '3', '--data-model', '--lost-state']
-foreach name, arguments : {
-  # The power fails at all nodes just after an atomic write, and one of its two voters also loses the last block of its log.
-  # That looks like a torn write, and the other voter had not yet saved its record of the vote.
-  'a vote survives damage to the end of the log in a blackout': ['--seed', '1798780000951', lost_state, '--only', '0,1,5,6,7',
-    '--stop-after', '13906ms'],
-  # An undeclared rollback behind a network partition splits the ring, and the ring that stays lacks a user's removal.
-  'two rings keep the removal of a user': ['--seed', '1798790001771', lost_state, '--only', '0,2,3', '--stop-after', '9052ms'],
-  # A takeover and a lower replica count run as one series of changes, which then does not wait for a recovering replica.
-  'a list shrinks to two only when both replicas serve': ['--seed', '1798790005738', '--ring-changes', 'always', '--data-model',
-    '--maintenance', '--only', 'none', '--stop-after', '18017ms'],
-  # A write waits for a replica with a stalled disk, beside clones and several replica counts.
-  'a write does not wait for a stalled disk': ['--seed', '1798790008246', lost_state],
-  # The clock of one node in five jumps back by a year, and the retry of an atomic write ends in doubt.
-  'one wrong clock puts no retry in doubt': ['--seed', '1798790008734', '--collections', '--replicas', '5', '--only', '0',
-    '--stop-after', '5209ms'],
-  # A node that is rolled back while it is cut off refuses contexts that the cluster has issued.
-  'a rolled-back node accepts the contexts of the cluster': ['--seed', '1798790009180', lost_state, '--only', '1,2,5,11',
-    '--stop-after', '16776ms'],
-  # After two rollbacks, a wipe and a replacement, a replica has to defend a row.
-  'no replica claims to have replaced a live row': ['--seed', '1798790009750', lost_state, '--only', '1,2,3,4,5,6,8,9,10,12,13'],
-}
-  test(name, kvsim, args: arguments, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
-endforeach
+# Four seconds after a node's copy has gone, and under packet loss, a member still has the copy's address for that node.
+test('a node is reached soon after its copy has gone', kvsim, args: ['--seed', '174', '--data-model'],
+  suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)

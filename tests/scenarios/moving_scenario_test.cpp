@@ -44,8 +44,8 @@ TEST_CASE("a node that wakes up at another address or on another disk is whole a
   }
 }
 
-TEST_CASE("a whole cluster that comes back at new addresses serves as soon as its nodes find each other") {
-  Scene scene(29, 3);
+static void come_back_at_new_addresses(std::uint64_t seed) {
+  Scene scene(seed, 3);
   const OpId put = scene.put(0, 0, Op::Strength::all);
   for (HostIndex host = 0; host < 3; ++host) stop(scene, host);
   for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).move_to(elsewhere(host));
@@ -58,6 +58,15 @@ TEST_CASE("a whole cluster that comes back at new addresses serves as soon as it
     CHECK(scene.get(host, 0, Op::Strength::all).values.contains(put));
     CHECK(scene.world.host(host).noticed(port::NoticeKind::recovering) == 0);
   }
+}
+
+TEST_CASE("a whole cluster that comes back at new addresses serves as soon as its nodes find each other") {
+  come_back_at_new_addresses(30);
+}
+
+// Two nodes dial each other as they learn their addresses, and one closes the connection that carries a read.
+TEST_CASE("known fault: a cluster serves at new addresses while its nodes dial each other") {
+  come_back_at_new_addresses(29);
 }
 
 TEST_CASE("a node of a cluster that starts again says that it is ready once it reaches a majority") {

@@ -194,6 +194,19 @@ TEST_CASE("users: the first one replaces the context secret without a failed req
   CHECK_FALSE(scene.put_error(1, fresh));
 }
 
+TEST_CASE("known fault: a node that is rolled back while it is cut off accepts the cluster's contexts") {
+  WithUsers scene(3);
+  const DirectoryCopy before = scene.world.host(2).disk().copy();
+  scene.change(0, PolicyKind::add, "ann");
+  scene.world.run_for(10s);
+  const Bytes context = scene.context(0);
+  scene.isolate(2);
+  scene.world.host(2).kill();
+  scene.world.host(2).disk().restore(before);
+  scene.restart_with(2, wire::newest_version);
+  CHECK(scene.put_error(2, context) != ErrorCode::bad_context);
+}
+
 TEST_CASE("users: the upgrade is finished only when all members are upgraded, and then no older node joins") {
   node::Config older = Scene::small_node();
   older.speaks = wire::policy_version - 1;

@@ -58,9 +58,12 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_flag("--maintenance", plan.maintenance, "No faults, but an operator who does all that the cluster allows");
   app.add_flag("--lost-state", plan.lost_state, "Roll back or damage a node in every seed with three or more");
   app.add_option("--replicas", plan.replicas, "Replicas of each key")->check(CLI::Range(3, 7))->capture_default_str();
-  app.add_flag("--all-options", plan.all_options, "Let each seed draw the options above; a failure names its own")
+  app.add_flag("--pressure", plan.pressure, "No faults, but overload, long and narrow links, or a hung replica")
       ->excludes("--nodes", "--engine", "--ring-changes", "--backups", "--data-model", "--collections",
                  "--no-collections", "--maintenance", "--lost-state", "--replicas");
+  app.add_flag("--all-options", plan.all_options, "Let each seed draw the options above; a failure names its own")
+      ->excludes("--nodes", "--engine", "--ring-changes", "--backups", "--data-model", "--collections",
+                 "--no-collections", "--maintenance", "--lost-state", "--replicas", "--pressure");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")
@@ -90,7 +93,8 @@ std::unique_ptr<CLI::App> program_flags(Plan& plan) {
   auto* jobs = app->add_option("--jobs", plan.jobs, "Threads")->capture_default_str()->check(CLI::Range(1UL, jobs_max));
   app->add_flag("--minimize", plan.minimize,
                 "Leave out faults, and cut the run short, as far as the (first) failure stays; tell the shortest story")
-      ->excludes(jobs);
+      ->excludes(jobs)
+      ->excludes("--pressure");
   app->add_flag("--list-mutants", plan.list_mutants, "The bugs that can be planted");
   app->add_flag("--json", plan.json, "One JSON object for each seed, and one for all");
   app->add_flag("--log", plan.log, "Print what the nodes log, before a seed's result")

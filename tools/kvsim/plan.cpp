@@ -9,13 +9,14 @@ namespace starling::kvsim {
 
 namespace {
 
-/// Two seeds in five have lost state on three nodes, and one has no option.
+/// Two seeds in five have lost state on three nodes, and one has no option, or else is under pressure.
 void draw_options(sim::TrialConfig& trial) {
   const std::uint64_t turn = trial.seed % 5;
   if (turn < 2) {
     trial.hosts = 3;
     trial.data_model = trial.lost_state = true;
   }
+  trial.pressure = turn == 2 && Random(~trial.seed * 97).chance(1, 2);
   if (turn < 3) return;
   Random random(~trial.seed * 89);
   constexpr std::array engines{sim::EngineKind::log, sim::EngineKind::sqlite, sim::EngineKind::memory};
@@ -41,6 +42,7 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
                           .data_model = data_model,
                           .lost_state = lost_state,
                           .maintenance = maintenance,
+                          .pressure = pressure,
                           .collections = collections,
                           .replicas = replicas,
                           .only = only,
@@ -61,6 +63,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.data_model) command += " --data-model";
   if (trial.lost_state) command += " --lost-state";
   if (trial.maintenance) command += " --maintenance";
+  if (trial.pressure) command += " --pressure";
   if (trial.collections) command += *trial.collections ? " --collections" : " --no-collections";
   if (trial.replicas != sim::TrialConfig{}.replicas) command += " --replicas " + std::to_string(trial.replicas);
   if (plan.mutant) command += fmt::format(" --mutant {}", plan.mutant->name);

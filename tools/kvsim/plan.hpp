@@ -27,6 +27,7 @@ struct Plan {
   bool data_model{};
   bool lost_state{};
   bool maintenance{};
+  bool pressure{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;
   bool all_options{};  ///< each seed draws the options above

@@ -1,0 +1,52 @@
+#include "sim/open_load.hpp"
+
+#include <cstring>
+#include <string>
+
+namespace starling::sim {
+
+void OpenLoad::offer(std::uint64_t per_second, Duration length) {
+  const auto gap_max = static_cast<std::uint64_t>(Duration(2s).count()) / per_second;
+  for (const Instant end = world_.now() + length; world_.now() < end; begin())
+    world_.run_for(Duration(random_.below(gap_max)));
+}
+
+void OpenLoad::drain() {
+  world_.run_until([this] { return waiting_ == 0; }, 10 * config_.timeout);
+}
+
+void OpenLoad::begin() {
+  const std::string name = "load" + std::to_string(writes_.size());
+  Write& write = writes_.emplace_back(*(config_.atomic ? ring::Key::make_atomic("", name) : ring::Key::make("", name)),
+                                      world_.now());
+  Bytes value(config_.value_bytes, '\0');
+  for (std::size_t at = 0; at + sizeof(std::uint64_t) <= value.size(); at += sizeof(std::uint64_t)) {
+    const std::uint64_t word = random_.next();
+    std::memcpy(&value[at], &word, sizeof word);
+  }
+  port::ClientRequest request;
+  if (config_.atomic)
+    request = port::AtomicRequest{write.key, {wire::AtomicOperation::Kind::put, std::move(value)}, config_.timeout};
+  else
+    request = port::PutRequest{
+        .key = write.key, .value = std::move(value), .context = {}, .w = {}, .timeout = config_.timeout};
+  ++waiting_;
+  world_.host(config_.hosts[writes_.size() % config_.hosts.size()])
+      .ask(std::move(request), [this, &write](const std::optional<port::ClientReply>& reply) {
+        --waiting_;
+        write.ended = world_.now();
+        if (!reply) write.error = {ErrorCode::connection_lost, "the node has ended"};
+        if (const auto* failure = reply ? std::get_if<port::Failure>(&*reply) : nullptr) write.error = failure->error;
+      });
+}
+
+std::optional<bool> OpenLoad::exists(const Write& write) {
+  const auto reply = config_.atomic
+                         ? world_.ask(0, port::AtomicRequest{write.key, {}, config_.timeout})
+                         : world_.ask(0, port::GetRequest{write.key, {QuorumLevel::Kind::all}, config_.timeout});
+  if (const auto* plain = reply ? std::get_if<port::GetReply>(&*reply) : nullptr) return !plain->values.empty();
+  if (const auto* atomic = reply ? std::get_if<port::AtomicReply>(&*reply) : nullptr) return atomic->found();
+  return std::nullopt;
+}
+
+}  // namespace starling::sim
