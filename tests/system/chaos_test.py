@@ -43,6 +43,11 @@ class Chaos(unittest.TestCase):
         self.assertRegex(done.stdout, r"\n  a node joins: [1-9]\d*% to [1-9]\d*%")
         self.assertRegex(done.stdout, r"the highest rate of 4 nodes on this machine is [1-9]")
 
+    def test_overload_is_survived(self):
+        done = subprocess.run([sys.executable, KVCHAOS, "overload", "--time", "24"], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"\| (\d\d|[4-9])\.\d \| \d+% \| [1-9]\d* \| [1-9]\d* \|")
+
     def test_costs_are_told(self):
         done = self.run_recipe("costs", "--time", "3", "--bytes", "10", "--node", "storage.engine=sqlite")
         self.assertRegex(done.stdout, r"get: [1-9][\d.]* µs of CPU(.|\n)*a fourth node joins: ")

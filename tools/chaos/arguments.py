@@ -24,6 +24,7 @@ Measuring recipes:
     kvchaos upload     a value of --size goes in and out, against three synced copies of its file
     kvchaos uploads    eight such values go in and out at once, beside small requests
     kvchaos peak       replicas are compared and a node joins, at 70 % of the highest rate
+    kvchaos overload   two and ten times the capacity, with the disk, the CPU or the link as the --limit
     kvchaos costs      what gets, puts, a scan, starts and a join take with --keys values of --bytes
     kvchaos expiry     3,000 new keys a second expire after 10 s; memory, disk use and p99 must stay flat for 10 minutes
     kvchaos atomic-expiry         the same with atomic keys
@@ -46,7 +47,7 @@ from chaos.trial.plan import FAULTS, RECIPES, WORKLOADS, Plan
 
 EXPIRING = ("expiry", "atomic-expiry")
 MEASURING = ("storm", "kills", "changes", "outage", "transfer", "backup", "deletes", "upload", "uploads", "peak",
-             "costs", "collection", *EXPIRING)
+             "costs", "collection", "overload", *EXPIRING)
 MEASURING_DEFAULTS = {"keys": 100_000, "bytes": 100, "missed": 200_000, "time": 60, "size": 128, "seed": 1, "node": []}
 OF_EVERY_RUN = {"rate", "seed", "time", "dir", "keep"}
 OF_CHECKED_RUNS = OF_EVERY_RUN | {"workloads", "history", "report"}
@@ -58,6 +59,7 @@ FLAGS = {
     **dict.fromkeys(MEASURING, OF_EVERY_RUN | {"secured", *MEASURING_DEFAULTS}),
     **dict.fromkeys(EXPIRING, OF_EVERY_RUN - {"seed"} | {"bytes", "node"}),
     "collection": {"keys", "bytes", "node", "dir", "keep"},
+    "overload": {"limit", "time", "node", "report", "dir", "keep"},
 }
 
 
@@ -126,7 +128,7 @@ def grammar() -> argparse.ArgumentParser:
         help=f"instead of the recipe's: {', '.join(FAULTS)}, or none")
     add("--workloads", type=some_of(WORKLOADS), metavar="A,B", help=f"only some of {', '.join(WORKLOADS)}")
     add("--seed", type=int, help="random seed; 1 by default")
-    add("--time", type=duration, help="how long to run, like 90 or 10m; scales the phases of uploads, peak and costs")
+    add("--time", type=duration, help="how long to run, like 90 or 10m; scales the phases of measuring recipes")
     add("--rate", type=int, help="requests per second: 100 when checking, 1000 when measuring, or measured for peak")
     add("--report", type=output_file, metavar="FILE", help="write an HTML report")
     add("--history", type=new_file, metavar="FILE", help="save the history, as JSON lines")
@@ -144,12 +146,14 @@ def grammar() -> argparse.ArgumentParser:
     add("--bytes", type=int, help="value size when measuring")
     add("--missed", type=int, help="writes missed in outage")
     add("--size", type=int, help="size of a large value in upload and uploads, in MiB")
+    add("--limit", choices=("disk", "cpu", "link"), help="the resource that overload throttles; disk by default")
     add("--dir", type=directory, help="directory for the nodes' temporary data")
     add("--keep", action="store_true", help="leave data and logs there; with --attach, leave the keys")
     add("--version", action=Version, nargs=0, help="print the version of kvnode")
     add("--inside", type=pathlib.Path, help=argparse.SUPPRESS)  # see sandbox.py
     for abbreviation, name in (("--se", "seed"), ("--r", "rate"), ("--b", "bytes")):  # unambiguous in earlier releases
         add(abbreviation, type=int, dest=name, help=argparse.SUPPRESS)
+    add("--l", type=pathlib.Path, dest="login", help=argparse.SUPPRESS)
     add("--h", action="help", help=argparse.SUPPRESS)
     return parser
 

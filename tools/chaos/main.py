@@ -36,12 +36,16 @@ def save_evidence(directory: pathlib.Path, history: pathlib.Path) -> None:
 def run_inside(arguments: argparse.Namespace) -> int:
     if login := os.environ.pop("STARLING_LOGIN", None):  # only --attach may use it
         arguments.login = arguments.login or pathlib.Path(login)
+    if (SOURCE / "tools/kvchaos").exists():  # an installation has the client beside kvchaos
+        sys.path.insert(1, str(SOURCE / "src/python"))
+    if arguments.recipe == "overload":
+        from chaos import overload
+
+        return overload.run(arguments)
     if arguments.recipe in MEASURING:
         from chaos.run import run as measure
 
         return measure(arguments)
-    if (SOURCE / "tools/kvchaos").exists():  # an installation has the client beside kvchaos
-        sys.path.insert(1, str(SOURCE / "src/python"))
     from chaos.trial.run import run
 
     program("kvcheck")  # fail before the run if it is missing

@@ -30,8 +30,9 @@ def plot_faults(lanes: Axes, others: list[Axes], faults: list[Record], statuses:
     warnings = [(poll["at"], later["at"] - poll["at"]) for poll, later in zip(statuses, statuses[1:])
                 if not poll["healthy"]]
     lanes.broken_barh(warnings, (len(kinds) - 0.15, 0.3), color="#555555")
-    lanes.set_yticks(range(len(kinds) + 1), [*kinds, "status warns"])
-    lanes.set_ylim(len(kinds) + 0.6, -0.6)
+    labels = [*kinds, "status warns"] if statuses else kinds
+    lanes.set_yticks(range(len(labels)), labels)
+    lanes.set_ylim(len(labels) - 0.4, -0.6)
 
 
 def plot_latency(axes: Axes, times: list[float], intervals: list[list[Record]]) -> None:
