@@ -257,6 +257,7 @@ void Dispatcher::for_calls(auto matches, auto act) {
   std::vector<std::uint32_t> matching;
   for (const auto& [msgid, call] : calls_)
     if (matches(*call)) matching.push_back(msgid);
+  std::ranges::sort(matching);  // oldest first, or one could wait for the retry budget for ever
   for (const std::uint32_t msgid : matching)
     if (const auto found = calls_.find(msgid); found != calls_.end()) act(msgid, *found->second);
 }

@@ -321,7 +321,8 @@ Duration Control::round_trip(NodeId node) const {
 
 std::optional<std::uint64_t> Control::background_window(NodeId node) const {
   const Peer* peer = find(node);
-  return peer != nullptr ? std::optional(peer->link.window.background_size()) : std::nullopt;
+  if (peer == nullptr || planted(Bug::page_asked_twice)) return std::nullopt;
+  return peer->link.window.background_size();
 }
 
 bool Control::is_overdue(NodeId node, Instant asked, Duration timeout, Instant now, port::Outbox& out) {

@@ -182,8 +182,9 @@ class PressureTrial {
 
   /// Returns the bytes of the values.
   std::uint64_t fill() {
-    load_.config().value_bytes = 1024U << world_.random().below(6);
-    load_.offer(std::min<std::uint64_t>(2'000'000 / load_.config().value_bytes, 500), 4s);
+    const bool is_large = world_.random().chance(1, 2);
+    load_.config().value_bytes = (is_large ? 16'384U : 1024U) << world_.random().below(2);
+    load_.offer(is_large ? 6'000'000 / load_.config().value_bytes : 500, 4s);
     load_.drain();
     return load_.writes().size() * (load_.config().value_bytes + flow::write_overhead);
   }

@@ -9,12 +9,14 @@ namespace {
 
 using Items = CollectionScene::Items;
 
-/// Records the receiver of each message, but for the kinds that an idle cluster sends.
+/// Records the receiver of each message, but for flow control and the kinds that an idle cluster sends.
 struct RequestTraffic {
   explicit RequestTraffic(World& world) {
     for (HostIndex host = 0; host < world.hosts(); ++host)
       world.host(host).misses = [this, host, until = world.now() + 1min, &world](const wire::Message& message) {
-        if (world.now() < until) idle_kinds.insert(message.index());
+        if (world.now() < until || std::holds_alternative<wire::FlowMark>(message) ||
+            std::holds_alternative<wire::FlowAck>(message))
+          idle_kinds.insert(message.index());
         if (!idle_kinds.contains(message.index())) receivers.insert(host);
         return false;
       };

@@ -21,16 +21,16 @@ constexpr std::uint64_t seeds = 500;
 /// Seeds that have found a bug. The search for it begins there, and goes on through all others: a change of the core
 /// moves where bugs show. For a bug that is not here it begins at 1.
 constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
-    {Bug::actor_reused, 53},              {Bug::digest_over_values, 110},       {Bug::tombstone_dropped, 425},
+    {Bug::actor_reused, 53},              {Bug::digest_over_values, 110},       {Bug::tombstone_dropped, 488},
     {Bug::uncovered_row_current, 462},    {Bug::batch_not_undone, 30},          {Bug::digest_outdated, 143},
     {Bug::generation_not_saved, 24},      {Bug::tombstone_counted, 7},          {Bug::reaped_without_proof, 9},
     {Bug::full_disk_not_started, 12},     {Bug::acknowledged_early, 114},       {Bug::seen_joined_before_rows, 9},
-    {Bug::not_found_without_context, 9},  {Bug::read_by_one_fewer, 4},          {Bug::write_by_one_fewer, 23},
-    {Bug::mismatch_ignored, 4},           {Bug::forwarded_twice, 98},           {Bug::doubt_called_refusal, 6},
-    {Bug::suspicion_not_refuted, 4},      {Bug::copy_not_noticed, 78},          {Bug::dead_forgotten, 42},
+    {Bug::not_found_without_context, 9},  {Bug::read_by_one_fewer, 4},          {Bug::write_by_one_fewer, 27},
+    {Bug::mismatch_ignored, 4},           {Bug::forwarded_twice, 111},           {Bug::doubt_called_refusal, 6},
+    {Bug::suspicion_not_refuted, 4},      {Bug::copy_not_noticed, 281},          {Bug::dead_forgotten, 42},
     {Bug::stale_policy_trusted, 327},     {Bug::expired_shown, 5},              {Bug::expired_not_hashed, 5},
     {Bug::expiry_covers_siblings, 5},     {Bug::touch_hits_other_values, 29},   {Bug::loser_shown, 42},
-    {Bug::silent_link_kept, 279},         {Bug::removed_admin_trusted, 64},     {Bug::users_never_stale, 59},
+    {Bug::silent_link_kept, 279},         {Bug::removed_admin_trusted, 78},     {Bug::users_never_stale, 59},
 });
 
 std::uint64_t first_seed(Bug bug) {

@@ -33,6 +33,7 @@ struct ExclusionScene : ExpiryScene {
     world.host(absent).ask(atomic({.kind = Atomic::Kind::put, .value = "failed"}), [](const auto&) {});
     world.run_for(200ms);
     REQUIRE(world.host(absent).noticed(port::NoticeKind::atomic_proposed) > before);
+    world.network().break_connections(absent);  // or its kernel may still deliver the accepts
     world.retire(absent);
     world.heal();
     world.run_for(15s);

@@ -140,7 +140,7 @@ std::vector<Violation> delete_beside_overwrite() {
   const Bytes context = scene.write(0, {.value = "old", .replace = true}).context;
   scene.write(0, {.value = "new", .replace = true});
   scene.world.run_for(1s);
-  scene.write(1, {.tombstone = true, .context = context});
+  scene.write(1, {.tombstone = true, .context = context, .w = all_replicas});
   return scene.demand("overwrite", 2, {"new"});
 }
 
