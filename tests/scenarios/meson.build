@@ -73,3 +73,12 @@ endforeach
 # Four seconds after a node's copy has gone, and under packet loss, a member still has the copy's address for that node.
 test('a node is reached soon after its copy has gone', kvsim, args: ['--seed', '174', '--data-model'],
   suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+
+foreach name, seed : {
+  # Before its first measurement, the window of a link of 2 Mbit/s and 271 ms grows to four seconds of hints.
+  'a new window does not flood a narrow link': '1798900000072',
+  # Atomic writes at ten times the capacity of disks of 0.5 MB/s get a quarter of it.
+  'atomic writes keep their goodput on very slow disks': '1798900000074',
+}
+  test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+endforeach
