@@ -82,3 +82,7 @@ foreach name, seed : {
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
 endforeach
+
+# A write is refused with DISK_FULL although a quorum has space.
+test('one full disk refuses no write', kvsim, args: ['--seed', '1798910000521', '--nodes', '3', '--data-model', '--lost-state'],
+  suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
