@@ -80,9 +80,8 @@ class Control {
   Duration round_trip(NodeId peer) const;
   /// Returns how many bytes of background data may be under way to the peer, if that is known.
   std::optional<std::uint64_t> background_window(NodeId peer) const;
-  /// Returns whether an answer can no longer be expected to a message that was sent at `asked`. The timeout counts
-  /// only time in which neither node had background data waiting, and the link must have carried a mark since. Ask
-  /// again soon after a `false`.
+  /// Returns whether a message that was sent at `asked` has timed out. The timeout counts only time in which neither
+  /// node has background data waiting, and the link must have carried a mark after it. Ask again soon after a `false`.
   bool is_overdue(NodeId peer, Instant asked, Duration timeout, Instant now, port::Outbox& out);
 
   struct Overload {
