@@ -68,6 +68,12 @@ void Proposer::begin(Instance& instance, Step& step) {
   }
   const bool reads = !instance.needs_ballot && std::ranges::none_of(batch, needs_both_phases);
   if (!reads && std::ranges::any_of(batch, is_write, &Job::operation) && waits_at_gate(instance, 0, step)) return;
+  if (auto admitted =
+          reads && step.view.flow != nullptr ? step.view.flow->admit_read(step.view.now, step.out) : Result<>();
+      !admitted) {
+    reject(batch, admitted.error(), step, [](const Job&) { return true; });
+    return finish(instance, step);
+  }
   const bool moving = step.view.ring.moving(step.partition_of(instance.key));
   instance.round = {.ballot = {step.version_of(instance.key), reads ? 0 : ceiling_.next_round(step)},
                     .sweep = batch.back().purpose == Purpose::sweep && !moving};

@@ -106,6 +106,8 @@ class Proposer {
   }
   /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).
   bool waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step);
+  /// Returns whether all missing votes wait on congested links, where another round would queue behind this one.
+  static bool waits_for_links(const Round& round, const Step& step);
   bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
   void enter(Instance& instance, Phase phase, Step& step);
   void send_prepares(Instance& instance, bool to_all, Step& step);

@@ -136,6 +136,14 @@ void Proposer::on_peer_lost(NodeId peer, Step& step) {
   }
 }
 
+bool Proposer::waits_for_links(const Round& round, const Step& step) {
+  const Tally& tally = round.tally;
+  return step.view.flow != nullptr && !round.sweep && !tally.won() &&
+         std::ranges::all_of(tally.voters(), [&](NodeId node) {
+           return tally.agreed(node) || (tally.awaits(node) && step.view.flow->is_congested(node, step.view.now));
+         });
+}
+
 void Proposer::poll(Step& step) {
   const Instant now = step.view.now;
   const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};
@@ -153,7 +161,8 @@ void Proposer::poll(Step& step) {
       if (now >= instance.timeout) begin(instance, step);
     } else if (instance.phase == Phase::prepared) {
       if (now >= instance.timeout) finish(instance, step);
-    } else if (now >= instance.timeout || instance.round.ballot.epoch != step.version_of(instance.key)) {
+    } else if ((now >= instance.timeout && !waits_for_links(instance.round, step)) ||
+               instance.round.ballot.epoch != step.version_of(instance.key)) {
       retry(instance, step);
     } else if (instance.phase == Phase::prepare && now >= instance.since + short_timeout &&
                std::exchange(instance.round.awaits_all, false)) {

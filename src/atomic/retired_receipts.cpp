@@ -12,6 +12,7 @@ namespace {
 constexpr Duration retired_lifetime = 1ms * request_id_window_ms;
 constexpr std::size_t retired_max = 400'000;
 constexpr std::size_t offloaded_max = 100'000;
+constexpr std::size_t receipts_per_message = 1024;
 constexpr std::uint8_t undated_page_format = 1;
 constexpr std::uint64_t stored_pages = 128;
 
@@ -123,6 +124,7 @@ void RetiredReceipts::poll(Step& step) {
   if (last_unfinished_ + retired_lifetime < now)
     for (const std::string& name : std::exchange(records_, {}))
       step.store(step.next_request(), storage::SaveRecord{name, {}});
+  if (!offloaded_.empty()) hand_to_fetchers(step);
   if (!in_use()) return;
 
   // While a partition is fetched, every round still asks its old replicas.
@@ -132,6 +134,24 @@ void RetiredReceipts::poll(Step& step) {
       fetching_.insert(partition);
   for (const PartitionId partition : fetched)
     if (!fetching_.contains(partition)) gained_[partition] = now;
+}
+
+void RetiredReceipts::hand_to_fetchers(Step& step) {
+  const ring::Ring& ring = step.view.ring;
+  for (const PartitionId partition : ring.moving_partitions()) {
+    if (!ring.owns(step.self, partition)) continue;
+    for (const NodeId node : ring.fetchers(partition)) {
+      if (node == step.self || !step.reachable(node) || step.view.peers.speaks(node) < wire::flow_version ||
+          std::exchange(handed_to_[node], ring.epoch()) == ring.epoch())
+        continue;
+      wire::AtomicReceipts page;
+      for (const auto& [fingerprint, cached] : receipts_) {
+        if (cached.receipt.reply) page.receipts.push_back(cached.receipt);
+        if (page.receipts.size() == receipts_per_message) step.send(node, std::exchange(page, {}));
+      }
+      if (!page.receipts.empty()) step.send(node, std::move(page));
+    }
+  }
 }
 
 void RetiredReceipts::add(std::span<const wire::AtomicReceipt> receipts, Instant now) {

@@ -33,6 +33,7 @@ class RetiredReceipts {
   /// Adds those of an accept. Offloaded ones are also stored, before the proposal, since a client may repeat a write
   /// without saying so.
   void accept(std::span<const wire::AtomicReceipt> receipts, Step& step);
+  void on_connected(NodeId peer) { handed_to_.erase(peer); }
   /// Reports that the stored receipts may be incomplete.
   void on_data_lost() { stored_since_ms_ = undated; }
 
@@ -48,6 +49,8 @@ class RetiredReceipts {
  private:
   void mark_incomplete(Step& step);
   void evict_oldest();
+  /// Sends the offloaded receipts to the nodes that gain a partition of this one, in each stage of a ring change.
+  void hand_to_fetchers(Step& step);
   void load_offloaded(const std::string& name, BytesView page, Instant now);
 
   struct Cached {
@@ -59,6 +62,7 @@ class RetiredReceipts {
   std::deque<std::pair<Instant, std::uint64_t>> arrivals_;
   std::set<std::string> records_;
   std::map<std::uint64_t, Instant> offloaded_;  ///< the stored pages by number, with their arrival
+  std::map<NodeId, Epoch> handed_to_;
   std::uint64_t last_page_{};
   std::uint64_t stored_since_ms_{};  ///< the records were complete from then until the start
   Instant complete_since_;           ///< and the memory is from then on

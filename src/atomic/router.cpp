@@ -90,6 +90,11 @@ std::vector<Router::Route> Router::take_routes(const auto& selected) {
   return taken;
 }
 
+void Router::wait(Route route) {
+  const wire::RequestId id = route.id;
+  routes_.emplace_hint(routes_.end(), id, std::move(route));
+}
+
 void Router::on_client(port::ClientToken client, port::AtomicRequest request, Step& step) {
   auto admitted = check_request(request, step.view.ring.policy());
   if (admitted) admitted = budget_.take(bytes_of(request), step.out);
@@ -116,12 +121,13 @@ void Router::read_and_subscribe(ring::Key key, Step& step) {
 
 void Router::forward(Route route, Step& step) {
   const ring::Key& key = route.request.key;
-  const wire::RequestId request = step.next_request();
+  if (route.id == wire::RequestId()) route.id = step.next_request();
   const Duration left = route.deadline - step.view.now;
   const Duration waited = *route.request.timeout - left;
   const bool may_wait = left > 3 * retry_pause && (step.view.admitted || waited < admission_wait);
   route.since = step.view.now;
   route.proposer = choose_proposer(key, route.tried, step);
+  if (route.proposer == route.slow_proposer) route.slow_proposer = {};
   if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
   const bool may_be_held = step.view.flow != nullptr && !route.was_held && is_write(route.request.operation);
   if (flow::Gate* gate = may_be_held ? step.view.flow->replica(route.proposer) : nullptr;
@@ -135,7 +141,7 @@ void Router::forward(Route route, Step& step) {
     else if (route.in_doubt || (route.was_held && waited >= 1s && !route.has_own_session))
       operation.retry_age_ms = waited / 1ms;
     // The proposer gives up first, since only it can tell that a write had no effect.
-    step.send(route.proposer, wire::AtomicForward{request, step.version_of(key), key.bytes, std::move(operation),
+    step.send(route.proposer, wire::AtomicForward{route.id, step.version_of(key), key.bytes, std::move(operation),
                                                   left * 9 / 10, !route.client});
   } else if (route.error && is_transient(route.error->code) && may_wait) {
     route.tried.clear();
@@ -144,29 +150,33 @@ void Router::forward(Route route, Step& step) {
     return refuse(route, route.error.value_or(Error{ErrorCode::unavailable, "no replica of the key is reachable"}),
                   step);
   }
-  routes_.emplace_hint(routes_.end(), request, std::move(route));
+  wait(std::move(route));
 }
 
 void Router::hold(Route route, flow::Gate& gate, Step& step) {
-  const wire::RequestId request = step.next_request();
-  const auto then = [this, request](const Result<>& turn, const port::View& view, port::Outbox& out) {
+  const auto then = [this, request = route.id](const Result<>& turn, const port::View& view, port::Outbox& out) {
     run_later(view, out, [&](Step& later) {
       auto held = routes_.extract(request);
       if (!held) return;
       held.mapped().is_held = false;
-      turn ? forward(std::move(held.mapped()), later) : refuse(held.mapped(), turn.error(), later);
+      turn ? forward(std::move(held.mapped()), later) : on_failure(std::move(held.mapped()), turn.error(), later);
     });
   };
   step.view.flow->hold(gate, {flow::write_overhead + bytes_of(route.request), then},
                        route.deadline - *route.request.timeout, route.deadline, step.view.now);
   route.proposer = {};
   route.is_held = route.was_held = true;
-  routes_.emplace_hint(routes_.end(), request, std::move(route));
+  wait(std::move(route));
 }
 
 void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
   const auto found = routes_.find(outcome.request);
-  if (found == routes_.end() || found->second.proposer != from) return;
+  if (found == routes_.end()) return;
+  if (Route& route = found->second; route.proposer != from) {
+    if (route.slow_proposer != from) return;
+    route.slow_proposer = {};
+    if (outcome.error || (route.unanswered && !is_final(route.request.operation, outcome.result))) return;
+  }
   Route route = std::move(routes_.extract(found).mapped());
   if (outcome.error) return on_failure(std::move(route), *std::move(outcome.error), step);
   if (route.unanswered && !is_final(route.request.operation, outcome.result))
@@ -176,6 +186,11 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
 
 void Router::on_failure(Route route, Error error, Step& step) {
   route.in_doubt |= error.code == ErrorCode::in_doubt;
+  if (const NodeId slow = route.slow_proposer;
+      error.code == ErrorCode::overloaded && slow && (route.in_doubt || !seems_down(slow, step.view))) {
+    route.proposer = std::exchange(route.slow_proposer, {});
+    return wait(std::move(route));
+  }
   // A second proposer would only add to an overload, and refuse the same program.
   if (error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out || error.code == ErrorCode::invalid)
     return refuse(route, std::move(error), step);
@@ -192,6 +207,8 @@ void Router::abandon(Route route, Step& step) {
 }
 
 void Router::on_peer_lost(NodeId peer, Step& step) {
+  for (auto& [id, route] : routes_)
+    if (route.slow_proposer == peer) route.slow_proposer = {};
   for (Route& route : take_routes([&](const Route& one) { return one.proposer == peer; }))
     abandon(std::move(route), step);
 }
@@ -208,7 +225,10 @@ void Router::poll(Step& step) {
   for (const auto& [request, route] : routes_)
     if (step.view.flow != nullptr && now >= route.since + probe_delay)
       step.view.flow->probe(route.proposer, now, step.out);
-  for (Route& route : take_routes(should_move)) abandon(std::move(route), step);
+  for (Route& route : take_routes(should_move)) {
+    route.slow_proposer = route.proposer;
+    abandon(std::move(route), step);
+  }
 
   const auto is_due = [&](const Route& one) {
     return now >= (one.proposer || one.is_held ? one.deadline : one.since + retry_pause);

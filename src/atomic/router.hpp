@@ -43,9 +43,11 @@ class Router {
     port::AtomicRequest request;
     Instant deadline;
     bool has_own_session{};
-    bool peeks{};       ///< a query first tries this node, if it is a replica, which saves forwarding
-    NodeId proposer{};  ///< none during a pause
-    Instant since{};    ///< the start of the attempt or pause
+    bool peeks{};            ///< a query first tries this node, if it is a replica, which saves forwarding
+    NodeId proposer{};       ///< none during a pause
+    NodeId slow_proposer{};  ///< was left for being slow, and may still answer
+    wire::RequestId id{};    ///< of all its attempts
+    Instant since{};         ///< the start of the attempt or pause
     std::vector<NodeId> tried{};
     std::optional<Error> error{};
     bool in_doubt{};    ///< an attempt may have been applied
@@ -65,6 +67,7 @@ class Router {
   void on_failure(Route route, Error error, Step& step);
   /// Stops waiting for the proposer, which may still run the operation.
   void abandon(Route route, Step& step);
+  void wait(Route route);
   void refuse(const Route& route, Error error, Step& step);
   void answer(const Route& route, port::ClientReply reply, Step& step);
   std::vector<Route> take_routes(const auto& selected);

@@ -69,6 +69,8 @@ struct Service::Roles {
             proposer.on_message(from, one, step);
           } else if constexpr (std::same_as<T, wire::AtomicChanged>) {
             watches.on_message(one, step);
+          } else if constexpr (std::same_as<T, wire::AtomicReceipts>) {
+            retired.accept(one.receipts, step);
           } else if constexpr (Message<T>) {
             sync.on_message(from, one, step);
           }
@@ -147,6 +149,7 @@ void Service::on_ring(const port::View& view, port::Outbox& out) {
 void Service::on_connected(NodeId peer, const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
     roles_->sync.ask(peer, step);
+    roles_->retired.on_connected(peer);
     roles_->watches.read_again(peer, step);
   });
 }

@@ -17,9 +17,9 @@ namespace starling::atomic {
 class Sweeper;
 
 template <class T>
-concept Message =
-    port::OneOf<T, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare, wire::AtomicPromise,
-                wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicSync, wire::AtomicSyncReply, wire::AtomicChanged>;
+concept Message = port::OneOf<T, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare, wire::AtomicPromise,
+                              wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicSync, wire::AtomicSyncReply,
+                              wire::AtomicChanged, wire::AtomicReceipts>;
 
 /// Serves atomic keys by per-key Paxos (docs/atomic.md): hands each event of the node to the role that it concerns.
 class Service {

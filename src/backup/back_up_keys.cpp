@@ -1,5 +1,6 @@
 #include "backup/back_up_keys.hpp"
 
+#include <map>
 #include <ranges>
 
 #include "backup/client_cluster.hpp"
@@ -101,12 +102,31 @@ class CheckedFile {
   std::uint64_t digest_{};
 };
 
+/// A source of blocks whose first one is asked for at once.
+template <class Source>
+struct Fetching {
+  Fetching(Observer& observer, Source begun)
+      : source(std::move(begun)), blocks(observer, std::bind_front(&Source::next, &source)) {
+    blocks.start();
+  }
+
+  Source source;
+  Prefetcher<PartitionBackup::Block> blocks;
+};
+
+/// So many partitions share the round trip for their first pages.
+constexpr std::size_t partitions_ahead = 16;
+
+struct PartitionRead {
+  Outcome<> indexed;  ///< the client's thread may set it while blocks are copied
+  std::optional<Fetching<PartitionBackup>> fetching;
+};
+
 /// Passes all blocks of the source to `write`, at up to `rate` bytes a second unless that is 0.
 template <class Source>
-Outcome<> copy_blocks(Source& source, Observer& observer, std::uint64_t rate,
+Outcome<> copy_blocks(Fetching<Source>& fetching, std::uint64_t rate,
                       const std::function<Outcome<>(PartitionBackup::Block&)>& write) {
-  Prefetcher<PartitionBackup::Block> blocks(observer, std::bind_front(&Source::next, &source));
-  blocks.start();
+  auto& [source, blocks] = fetching;
   for (bool more = true; more;) {
     auto due = std::chrono::steady_clock::now();
     auto block = blocks.wait();
@@ -183,18 +203,27 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
     has_receipts = has_receipts || std::ranges::any_of(block, needs_receipts_format);
     return atomic_keys.write(block);
   };
-  for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) {
-    if (!read_index(partition_path(options.directory, partition), metadata) ||
-        !is_undamaged(options.directory, metadata, partition)) {
-      Outcome<> indexed;  // the client's thread may set it while blocks are copied
-      IndexCursor index = open_index(base, partition, [&](const Failure& damage) {
-        indexed = local_error(damage.error.message + ". Put that file back, or take a full backup");
-      });
-      if (!indexed) return indexed;
-      PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(std::move(index)),
-                             uncompressed, single_pass);
+  std::map<std::uint32_t, PartitionRead> reads;
+  const auto begin_read = [&](std::uint32_t partition) {
+    if (read_index(partition_path(options.directory, partition), metadata) &&
+        is_undamaged(options.directory, metadata, partition))
+      return;
+    PartitionRead& read = reads[partition];
+    IndexCursor index = open_index(base, partition, [&read](const Failure& damage) {
+      read.indexed = local_error(damage.error.message + ". Put that file back, or take a full backup");
+    });
+    if (!read.indexed) return;
+    read.fetching.emplace(
+        observer, PartitionBackup(cluster, partition, base.empty() ? std::nullopt : std::optional(std::move(index)),
+                                  uncompressed, single_pass));
+  };
+  for (std::uint32_t partition = 0, begun = 0; partition < metadata.partitions; ++partition) {
+    while (begun < metadata.partitions && reads.size() < partitions_ahead) begin_read(begun++);
+    if (const auto read = reads.extract(partition)) {
+      auto& [indexed, fetching] = read.mapped();
+      if (!fetching) return indexed;
       CheckedFile file(observer, options, metadata, partition);
-      auto saved = copy_blocks(source, observer, options.rate, [&](PartitionBackup::Block& block) {
+      auto saved = copy_blocks(*fetching, options.rate, [&](PartitionBackup::Block& block) {
         if (auto marked = mark_collections(block, options.directory, metadata); !marked) return marked;
         const auto atomic = single_pass ? extract_atomic_keys(block, environment) : PartitionBackup::Block();
         const auto written = file.write(block);
@@ -203,14 +232,17 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
       if (saved) saved = indexed;
       if (saved) saved = file.finish();
       if (!saved) return saved;
-      lists_atomic_keys |= !single_pass && source.met_atomic_keys();
+      lists_atomic_keys |= !single_pass && fetching->source.met_atomic_keys();
     }
     reader.read(partition);
   }
   if (metadata.base) return {};
-  AtomicBackup listing{environment, uncompressed};
-  if (lists_atomic_keys)
-    if (auto saved = copy_blocks(listing, observer, options.rate, write_atomic); !saved) return saved;
+  bool receipts_refused = false;
+  if (lists_atomic_keys) {
+    Fetching listing(observer, AtomicBackup{environment, uncompressed});
+    if (auto saved = copy_blocks(listing, options.rate, write_atomic); !saved) return saved;
+    receipts_refused = listing.source.receipts_refused;
+  }
   if (atomic_keys.empty()) {  // an interrupted run may have had some
     for (const char* suffix : {"", ".part"})
       std::filesystem::remove(partition_path(options.directory, atomic_file) += suffix, ignored);
@@ -218,7 +250,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   }
   if (auto finished = atomic_keys.finish(); !finished) return finished;
   if (has_receipts) metadata.format = std::max(metadata.format, receipts_format);
-  if (listing.receipts_refused)
+  if (receipts_refused)
     observer.note(
         "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
         "can apply again: upgrade all nodes, then run 'kvcli cluster upgrade finish'");

@@ -37,9 +37,16 @@ std::string_view name_of(ErrorCode code);
 struct Error {
   ErrorCode code{};
   std::string message;
-  std::uint32_t retry_after_ms{};  ///< of `overloaded`: how long to wait, or 0 if unknown. Not sent between nodes
+  std::uint32_t retry_after_ms{};  ///< of `overloaded`: how long to wait, or 0 if unknown
   friend bool operator==(const Error&, const Error&) = default;
 };
+
+/// Returns how long a client should wait after the error, or 0 if it is not `overloaded`.
+inline std::uint32_t retry_after_ms(const Error& error) {
+  constexpr std::uint32_t unknown_ms = 100;
+  if (error.code != ErrorCode::overloaded) return 0;
+  return error.retry_after_ms != 0 ? error.retry_after_ms : unknown_ms;
+}
 
 template <class T = void>
 using Result = std::expected<T, Error>;

@@ -178,6 +178,7 @@ enum class Bug : std::uint8_t {
   disk_not_limited,
   link_not_limited,
   loop_not_limited,
+  reads_not_limited,
   late_request_kept,
   page_asked_twice,
   hung_replica_awaited,

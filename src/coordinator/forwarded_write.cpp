@@ -82,6 +82,8 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
   };
   while (next_ < replicas.size() && !may_take_it(replicas[next_])) ++next_;
   if (next_ == replicas.size()) return std::nullopt;
+  // A full disk here would only refuse, while the others will soon go by the same ring.
+  if (replicas[next_] == step.self && step.config.disk_full && rings_differ_) return std::nullopt;
   if (replicas[next_] == step.self) return Progress::next_stage;
   if (flow::Gate* gate = closed_gate(replicas[next_], step)) {
     waited_ = true;

@@ -9,6 +9,7 @@
 #include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
 #include "coordinator/levels.hpp"
+#include "coordinator/reachability.hpp"
 #include "coordinator/retries.hpp"
 #include "wire/object_bytes.hpp"
 
@@ -81,7 +82,7 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
     write_.recorded = true;
     write_.base = causal::encode(current);
     write_.repeat = !is_stored_put;
-    write_.tombstone |= causal::has_found_nothing(current, write_id_);
+    write_.tombstone |= causal::has_found_nothing(current, write_id_) || read_.attempt_found_nothing();
     if (write_.repeat) {
       write_.client_request = write_id_;
       write_.value.clear();
@@ -98,7 +99,8 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
 
 Progress InformedWrite::join(const causal::Object& state, Step& step) {
   write_.value = causal::encode(state);
-  if (write_.value.size() > wire::object_bytes_max) return give_up(siblings_too_large(), step);
+  if (write_.value.size() > wire::object_bytes_max)
+    return read_.found_attempt() ? doubt(step) : give_up(siblings_too_large(), step);
   stage_ = Stage::join;
   return Progress::next_stage;
 }
@@ -113,7 +115,7 @@ std::optional<Progress> InformedWrite::check_attempt(const causal::Object& curre
                               !meets_every_attempt(write_, read_.needed(), step.view);
   if (!may_miss_earlier && !may_miss_later) return std::nullopt;
 
-  auto seen = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
+  auto seen = open_context(write_.key.token, write_.context, step);
   if (!seen) return give_up(std::move(seen.error()), step);
   if (is_unchanged(current, write_, age_ms, *seen, read_.reaped_ms())) return std::nullopt;
   if (replicas_up(write_, step.view, step.self) > read_.needed()) {
@@ -170,7 +172,7 @@ Progress InformedWrite::decide(const SavedState& saved, const causal::Object& cu
 }
 
 Progress InformedWrite::decide(Overwrite, const causal::Object& current, Step& step) {
-  auto replaced = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
+  auto replaced = open_context(write_.key.token, write_.context, step);
   if (!replaced) return give_up(std::move(replaced.error()), step);
   replaced->join(current.context);
   cover(*replaced, step);

@@ -61,7 +61,7 @@ Result<> PutRequest::choose_replicas(const Step& step) {
 }
 
 Progress PutRequest::begin(Step& step) {
-  auto seen = open_context(step.founders_secret, step.view.ring.policy(), write_.key.token, write_.context);
+  auto seen = open_context(write_.key.token, write_.context, step);
   if (!seen) {
     refuse(requester_, std::move(seen.error()), step.out);
     return Progress::finished;

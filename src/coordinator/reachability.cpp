@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "coordinator/context_secrets.hpp"
+
+#include <algorithm>
+
 namespace starling::coordinator {
 
 std::uint32_t reachable_places(const ReplicaSet& replicas, const Step& step) {
@@ -23,6 +27,17 @@ Result<void> enough_reachable(const ReplicaSet& replicas, const Quorum& quorum, 
 bool awaits_joiner(PartitionId partition, const Step& step) {
   const auto joiner = step.view.ring.newcomer(partition);
   return joiner && *joiner != step.self && !step.view.peers.known(*joiner);
+}
+
+Result<causal::VersionVector> open_context(Token key, BytesView context, const Step& step) {
+  const ring::Ring& ring = step.view.ring;
+  auto seen = open_context(step.founders_secret, ring.policy(), key, context);
+  const auto is_reachable = [&](const ring::Member& member) { return step.reachable(member.id); };
+  if (seen || ring.policy().secret ||
+      2 * std::ranges::count_if(ring.members(), is_reachable) > std::ssize(ring.members()))
+    return seen;
+  return fail(ErrorCode::unavailable,
+              "this node does not know the context, and reaches too few members to learn of a new secret");
 }
 
 Error ring_unsettled() { return {ErrorCode::timed_out, "the nodes are just learning of a new ring; try again"}; }

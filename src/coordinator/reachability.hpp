@@ -18,6 +18,9 @@ Result<void> enough_reachable(const ReplicaSet& replicas, const Quorum& quorum, 
 /// Returns whether the partition's new replica has only just joined, so that a write which needs it should wait.
 bool awaits_joiner(PartitionId partition, const Step& step);
 
+/// Opens a client's context. A node in a minority cannot call it bad, because the others may have replaced the secret.
+Result<causal::VersionVector> open_context(Token key, BytesView context, const Step& step);
+
 /// The refusal of a write that has waited in vain for that replica, or for others to adopt a ring.
 Error ring_unsettled();
 

@@ -64,7 +64,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   if (!attempt_->somebody_late && !attempt_->joining && key_.kind != ring::KeyKind::chunk)
     step.read_latency.of(attempt_->is_remote(*place)).on_answer(step.view.now - attempt_->began);
   const storage::WriteMemory memory{reply.write_replaced, reply.remembered_ms, reply.reaped_ms, reply.received_ms,
-                                    std::move(reply.unreceived)};
+                                    std::move(reply.unreceived), reply.found_nothing};
   if (!in_full) {
     take_memory(memory, nullptr);
     return take_digest(*place, reply.digest, step);
@@ -169,6 +169,7 @@ void Read::take_memory(const storage::WriteMemory& memory, const causal::Object*
   attempt_->reaped_ms = std::max(attempt_->reaped_ms, memory.reaped_ms);
   if (!memory.replaced) return;
   attempt_->found_write |= object != nullptr;
+  attempt_->found_nothing |= memory.found_nothing;
   attempt_->agree = false;  // the state that replaced the write is needed in full
 }
 

@@ -45,6 +45,8 @@ class Read {
   bool outdated() const { return outdated_; }
   /// Returns whether some replica holds the write with the request id `write_id`, or remembers replacing it.
   bool found_attempt() const { return attempt_ && attempt_->found_write; }
+  /// Returns whether a replica remembers, beside the row, that this attempt was a touch that found no value.
+  bool attempt_found_nothing() const { return attempt_->found_nothing; }
   /// Returns whether all answers to the finished read had the same values.
   bool unanimous() const { return attempt_->agree; }
   /// Returns how many replicas the finished read needed.
@@ -91,6 +93,7 @@ class Read {
     bool agree{true};
     bool somebody_late{};
     bool found_write{};
+    bool found_nothing{};
     bool has_outline{};  ///< among the answers, which must then not be joined or sent
     std::vector<Witness> witnesses;
     std::uint64_t reaped_ms{};

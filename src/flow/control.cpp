@@ -38,6 +38,11 @@ Cause cause_of(Resource resource) {
   return {shed_for_replica, "the disk of another replica"};
 }
 
+bool serves_requests(port::Ticket ticket) {
+  return ticket.room == port::Room::coordinator || ticket.room == port::Room::replica ||
+         ticket.room == port::Room::atomic;
+}
+
 }  // namespace
 
 Reservation& Reservation::operator=(Reservation&& other) noexcept {
@@ -78,24 +83,57 @@ void Control::mark_loop(Instant now, port::Outbox& out) {
 void Control::account(std::size_t first, const port::View& view, port::Outbox& out) {
   auto& effects = out.effects();
   for (std::size_t index = first; index < effects.size(); ++index) {
-    if (const auto* store = std::get_if<port::Store>(&effects[index]))
-      account(*store, view.now);
-    else if (auto* send = std::get_if<port::SendMessage>(&effects[index]); send && account(*send, view, out))
+    const auto* store = std::get_if<port::Store>(&effects[index]);
+    auto* send = std::get_if<port::SendMessage>(&effects[index]);
+    if (store != nullptr ? account(*store, view.now, out) : send != nullptr && account(*send, view, out))
       effects.erase(effects.begin() + static_cast<std::ptrdiff_t>(index--));
   }
 }
 
-void Control::account(const port::Store& store, Instant now) {
+bool Control::account(const port::Store& store, Instant now, port::Outbox& out) {
+  const bool is_scan = std::holds_alternative<storage::Scan>(store.command);
+  if (is_scan || std::holds_alternative<storage::Get>(store.command)) {
+    ReadBacklog& backlog = is_scan ? scans_ : gets_;
+    const port::Ticket ticket = store.ticket;  // a refusal's notice moves the effects
+    // A prepare's round has passed admit_read() at its proposer.
+    const bool is_refused = backlog.is_too_long(now, ticket.room == port::Room::atomic ? 2 : 1) &&
+                            serves_requests(ticket) && !planted(Bug::reads_not_limited);
+    if (is_refused)
+      refused_reads_.push_back({ticket, std::unexpected(refuse_read(backlog, now, out))});
+    else
+      backlog.on_submitted(ticket, now);
+    return is_refused;
+  }
   const std::uint64_t work = work_of(store.command);
-  if (work == 0) return;
+  if (work == 0) return false;
   disk_.window.on_sent(work);
   last_store_ = store.ticket;
-  if (disk_.window.has_mark() && !disk_.window.wants_mark()) return;
+  if (disk_.window.has_mark() && !disk_.window.wants_mark()) return false;
   disk_.window.mark(++last_mark_, now);
   disk_marks_.push_back({store.ticket, last_mark_});
+  return false;
 }
 
-void Control::on_stored(port::Ticket ticket, Instant now) {
+std::optional<port::StorageAnswered> Control::take_refused_read() {
+  if (refused_reads_.empty()) return std::nullopt;
+  port::StorageAnswered refusal = std::move(refused_reads_.back());
+  refused_reads_.pop_back();
+  return refusal;
+}
+
+void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
+  const auto& [ticket, answer] = stored;
+  if (!answer) {
+    if (answer.error().code == ErrorCode::overloaded) return;
+    gets_.on_answered(ticket, now);
+    scans_.on_answered(ticket, now);
+  } else if (std::holds_alternative<storage::GetAnswer>(*answer)) {
+    return gets_.on_answered(ticket, now);
+  } else if (std::holds_alternative<storage::ScanAnswer>(*answer)) {
+    return scans_.on_answered(ticket, now);
+  } else if (std::holds_alternative<storage::UnsyncedPut>(*answer)) {
+    return;
+  }
   const auto is_answered = [&](const DiskMark& mark) { return mark.ticket == ticket && !mark.done; };
   const auto mark = std::ranges::find_if(disk_marks_, is_answered);
   if (mark != disk_marks_.end()) mark->done = true;  // small writes overtake large ones
@@ -109,14 +147,14 @@ bool Control::account(port::SendMessage& send, const port::View& view, port::Out
   const std::uint64_t work = work_of(send.message);
   if (work == 0) return false;
   const NodeId to = send.to;
-  const auto [entry, is_new] = peers_.try_emplace(to);
-  Peer& peer = entry->second;
-  if (is_new) peer.measured = view.peers.speaks(to) >= wire::flow_version;
+  Peer& peer = peers_[to];
+  peer.measured = peer.measured || view.peers.speaks(to) >= wire::flow_version;
   if (!peer.measured) return false;
 
-  const bool is_reply = send.deadline != Instant();
-  const bool may_pass = is_reply ? peer.link.admits_request(view.now)
-                                 : !is_background(send.message) || peer.link.admit_background(work, view.now);
+  const bool background = is_background(send.message);
+  const bool is_reply = !background && send.deadline != Instant();
+  const bool may_pass =
+      background ? peer.link.admit_background(work, view.now) : !is_reply || peer.link.admits_request(view.now);
   if (may_pass) {
     add_load(to, peer, work, view.now, out);
     return false;
@@ -262,18 +300,31 @@ void Control::shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox
   Resource resource = gate.resource();
   if (resource == Resource::replica && 2 * peers_.at(peer).link.window.in_flight() > gate.window.in_flight())
     resource = Resource::link;
-  // A late event loop makes every resource look slow.
-  if (!loop_.empty() || lateness_ > loop_limits.delay) resource = Resource::cpu;
-  const auto [notice, cause] = cause_of(resource);
-  const auto wait_ms = static_cast<std::uint32_t>(gate.retry_after(view.now) / 1ms);
-  const Result<> refusal = std::unexpected(
-      Error{ErrorCode::overloaded, fmt::format("{} is at its limit: try again in {} ms", cause, wait_ms), wait_ms});
-  const bool is_new = !overload_ || view.now >= overload_->at + overload_logged_after;
-  if (is_new) out.notice(notice, port::Severity::warning, {}, fmt::format("overloaded: {} is at its limit", cause));
-  overload_ = {resource, peer, view.now};
-  out.count(notice, late.size() - (is_new ? 1 : 0));
-  out.count(port::NoticeKind::request_overloaded, late.size());
+  const Result<> refusal =
+      std::unexpected(refuse(late.size(), {resource, peer, view.now}, gate.retry_after(view.now), out));
   for (Waiter& waiter : late) waiter.then(refusal, view, out);
+}
+
+Result<> Control::admit_read(Instant now, port::Outbox& out) {
+  if (!gets_.is_too_long(now) || planted(Bug::reads_not_limited)) return {};
+  return std::unexpected(refuse_read(gets_, now, out));
+}
+
+Error Control::refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out) {
+  return refuse(1, {Resource::disk, {}, now}, std::min<Duration>(backlog.delay(now) / 2, 1s), out);
+}
+
+Error Control::refuse(std::size_t count, Overload overload, Duration retry_after, port::Outbox& out) {
+  // A late event loop makes every resource look slow.
+  if (!loop_.empty() || lateness_ > loop_limits.delay) overload.resource = Resource::cpu;
+  const auto [notice, cause] = cause_of(overload.resource);
+  const bool is_new = !overload_ || overload.at >= overload_->at + overload_logged_after;
+  if (is_new) out.notice(notice, port::Severity::warning, {}, fmt::format("overloaded: {} is at its limit", cause));
+  overload_ = overload;
+  out.count(notice, count - (is_new ? 1 : 0));
+  out.count(port::NoticeKind::request_overloaded, count);
+  return {ErrorCode::overloaded, fmt::format("{} is at its limit: try again", cause),
+          static_cast<std::uint32_t>(retry_after / 1ms)};
 }
 
 // --- Questions ---
@@ -306,6 +357,11 @@ bool Control::lags(NodeId node, Instant now) const {
 bool Control::hangs(NodeId node, Instant now) const {
   const Peer* peer = find(node);
   return peer != nullptr && peer->replica.window.is_stalled(now) && !planted(Bug::hung_replica_awaited);
+}
+
+bool Control::is_congested(NodeId node, Instant now) const {
+  const Peer* peer = find(node);
+  return peer != nullptr && !peer->marks.empty() && now >= peer->marks.front().second + lag_max;
 }
 
 void Control::probe(NodeId node, Instant now, port::Outbox& out) {

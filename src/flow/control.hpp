@@ -8,7 +8,9 @@
 #include <span>
 
 #include "flow/gate.hpp"
+#include "flow/read_backlog.hpp"
 #include "flow/work.hpp"
+#include "port/event.hpp"
 
 namespace starling::flow {
 
@@ -37,8 +39,9 @@ class Reservation {
 /// - the link to each peer, in bytes sent;
 /// - each peer as a replica: the same bytes, until that peer has handed them to its disk.
 ///
-/// It learns of the work by looking at the node's effects, and holds back the messages that may wait. Modules ask it
-/// before they begin a write. A peer of an older release answers no marks, so its gates are always open.
+/// It learns of the work by looking at the node's effects. It holds back the messages that may wait, and refuses the
+/// reads that would wait too long for the disk. Modules ask it before they begin a write. A peer of an older release
+/// answers no marks, so its gates are always open.
 class Control {
  public:
   explicit Control(NodeId self);
@@ -46,7 +49,9 @@ class Control {
   /// Accounts for the effects from `first` on, and begins the work that has become possible. Call it after each step.
   /// Returns whether it has called any waiter.
   bool advance(std::size_t first, const port::View& view, port::Outbox& out);
-  void on_stored(port::Ticket ticket, Instant now);
+  /// Returns the answer to a read that advance() has kept from the disk. The node must treat it as the disk's own.
+  std::optional<port::StorageAnswered> take_refused_read();
+  void on_stored(const port::StorageAnswered& stored, Instant now);
   void on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out);
   void on_message(NodeId from, const wire::FlowMark& mark, Instant now, port::Outbox& out);
   void on_message(NodeId from, const wire::FlowAck& ack, Instant now);
@@ -65,6 +70,8 @@ class Control {
   /// Records that the event loop begins a client's request.
   void on_request(Instant now, port::Outbox& out);
 
+  /// Fails with `overloaded` if the disk has too many reads for a request that needs this node's own row.
+  Result<> admit_read(Instant now, port::Outbox& out);
   /// Returns the gate at which a write has to wait, or null. Replicas without space count only while the others are
   /// too few: `suffice` gets a bit for each of `replicas` that could take the write.
   Gate* closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view);
@@ -74,6 +81,8 @@ class Control {
   bool lags(NodeId peer, Instant now) const;
   /// Returns whether the peer, or its disk, has left a mark unanswered for long.
   bool hangs(NodeId peer, Instant now) const;
+  /// Returns whether the link still holds messages of a while ago, so that a repeated one would only queue behind them.
+  bool is_congested(NodeId peer, Instant now) const;
   /// Sends a mark unless one is under way, so that hangs() can tell soon.
   void probe(NodeId peer, Instant now, port::Outbox& out);
   /// Returns the round trip to the peer, or zero if it is unknown.
@@ -112,19 +121,25 @@ class Control {
 
   const Peer* find(NodeId peer) const;
   void account(std::size_t first, const port::View& view, port::Outbox& out);
-  void account(const port::Store& store, Instant now);
-  /// Returns whether it has taken the message.
+  /// These return whether they have taken the effect.
+  bool account(const port::Store& store, Instant now, port::Outbox& out);
   bool account(port::SendMessage& send, const port::View& view, port::Outbox& out);
   void mark_loop(Instant now, port::Outbox& out);
   void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
   void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
   bool release(Gate& gate, const port::View& view, port::Outbox& out);
   void shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out);
+  /// Records that so many requests are refused, and returns their error.
+  Error refuse(std::size_t count, Overload overload, Duration retry_after, port::Outbox& out);
+  Error refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out);
   bool has_disk_backlog(Instant now) const { return disk_.has_background() && !disk_.window.is_stalled(now); }
 
   NodeId self_;
   Gate loop_;
   Gate disk_;
+  ReadBacklog gets_;
+  ReadBacklog scans_;
+  std::vector<port::StorageAnswered> refused_reads_;
   std::map<NodeId, Peer> peers_;  ///< never erased: reservations refer to them
   bool peers_changed_{};          ///< since the last advance(), the gate of a peer may have opened or got a waiter
   std::deque<DiskMark> disk_marks_;
@@ -165,10 +180,10 @@ inline std::uint32_t stretch(const port::View& view, NodeId peer) {
   return static_cast<std::uint32_t>(std::clamp<Duration::rep>(round_trip / 10ms, 1, stretch_max));
 }
 
-/// Acts as Control::is_overdue(), or goes by the time alone if there is no flow control.
+/// Acts as Control::is_overdue(), or goes by the time alone if there is no flow control or no link.
 inline bool is_overdue(const port::View& view, NodeId peer, Instant asked, Duration timeout, port::Outbox& out) {
-  return view.flow != nullptr ? view.flow->is_overdue(peer, asked, timeout, view.now, out)
-                              : view.now >= asked + timeout;
+  if (view.flow == nullptr || !view.peers.reachable(peer)) return view.now >= asked + timeout;
+  return view.flow->is_overdue(peer, asked, timeout, view.now, out);
 }
 
 }  // namespace starling::flow

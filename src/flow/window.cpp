@@ -7,6 +7,7 @@ namespace {
 
 constexpr Duration base_period = 10s;
 constexpr Duration stall_min = 250ms;
+constexpr Duration report_length = 1ms;
 constexpr std::uint64_t growth = 3;
 
 double seconds_of(Duration duration) { return std::chrono::duration<double>(duration).count(); }
@@ -36,6 +37,9 @@ void Window::on_reached(std::uint64_t number, Instant now) {
   done_at_ = now;
   measure(*mark, now);
   marks_.erase(marks_.begin(), std::next(mark));
+  // A batch is reported piece by piece. A mark that was set meanwhile has not waited for the rest of that batch.
+  for (auto later = marks_.rbegin(); later != marks_.rend() && now < later->at + report_length; ++later)
+    later->ahead = later->offset - done_;
   resize(now);
   if (!marks_.empty()) expect_next_mark();
 }
@@ -52,17 +56,20 @@ void Window::measure(const Mark& mark, Instant now) {
   const Duration latency = std::max<Duration>(now - mark.at, 1us);
   const Duration bounded = std::min(latency, limits_.base_max);
   // So little work cannot have caused the delay. Later work counts, since a disk may have committed it together.
-  const bool has_slowed = mark.ahead + in_flight() <= 3 * limits_.min && latency > base() + delay() / 4;
+  // A larger base widens the window, so only the smallest window may hold more than the minimum.
+  const bool is_light = mark.ahead + in_flight() <= (size_ == limits_.min ? 3 : 1) * limits_.min;
+  const bool has_slowed = is_light && latency > base() + delay() / 4;
   base_ = has_slowed ? bounded : std::min(base_.value_or(bounded), bounded);
   next_base_ = has_slowed ? bounded : std::min(next_base_.value_or(bounded), bounded);
 
   // The delivery rate. Without a queue the resource may be faster than that.
   const double rate = static_cast<double>(mark.ahead) / seconds_of(std::max(latency, now - mark.served_from));
   const bool has_queued = latency > base() * 5 / 4 + limits_.delay / 8 || latency > base() + delay() / 2;
-  if (rate_ && rate > *rate_)
-    rate_ = rate;
-  else if (has_queued && mark.ahead > 0)
+  if (rate_ && rate > *rate_) {
+    if (mark.ahead >= size_ / 4) rate_ = rate;  // of less work, too much may have been done before the mark
+  } else if (has_queued && mark.ahead > 0) {
     rate_ = (std::min(rate_.value_or(rate), 3 * rate) + rate) / 2;
+  }
 
   if (growth * mark.load < ceiling_ / 2) return;
   ceiling_ = std::clamp(growth * mark.load, ceiling_, limits_.max);

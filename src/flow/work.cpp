@@ -58,8 +58,10 @@ std::uint64_t work_of(const wire::Message& message) {
 }
 
 bool is_background(const wire::Message& message) {
+  using enum port::Room;
   if (const auto* merge = std::get_if<wire::MergeRequest>(&message))
-    return port::asker_of(merge->request) == port::Room::handoff;
+    return port::asker_of(merge->request) == handoff || port::asker_of(merge->request) == repair;
+  if (const auto* row = std::get_if<wire::ReadReply>(&message)) return port::asker_of(row->request) == repair;
   const auto* page = std::get_if<wire::PullReply>(&message);
   return page != nullptr && !page->rows.empty();
 }

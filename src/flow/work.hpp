@@ -15,7 +15,7 @@ std::uint64_t work_of(const storage::Command& command);
 /// Returns 0 for a message that is no part of reading or writing data, such as gossip.
 std::uint64_t work_of(const wire::Message& message);
 
-/// Returns whether the message is a page or a hint, for which no client waits.
+/// Returns whether the message is a page, a hint or a row of anti-entropy, for which no client waits.
 bool is_background(const wire::Message& message);
 
 /// Sends a reply with the error instead of one that the link could not carry. Sends nothing for other messages.

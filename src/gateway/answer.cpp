@@ -318,12 +318,6 @@ class ResultPacker {
 
 }  // namespace
 
-std::uint32_t retry_after_ms(const Error& error) {
-  constexpr std::uint32_t unknown_ms = 100;
-  if (error.code != ErrorCode::overloaded) return 0;
-  return error.retry_after_ms != 0 ? error.retry_after_ms : unknown_ms;
-}
-
 void pack_error(Packer& packer, ErrorShape shape, const Error& error, std::span<const NodeId> acked,
                 std::span<const port::TraceStep> trace) {
   if (shape == ErrorShape::map) return pack_error_map(packer, error, acked, trace);

@@ -25,7 +25,4 @@ void pack_result(wire::Packer& packer, const Call& call, const Outcome& reply);
 void pack_trace(Fields& fields, wire::Packer& packer, std::span<const port::TraceStep> trace);
 void pack_origins(Fields& fields, wire::Packer& packer, std::span<const port::Origin> origins);
 
-/// Returns how long a client should wait after the error, or 0 if it is not `overloaded`.
-std::uint32_t retry_after_ms(const Error& error);
-
 }  // namespace starling::gateway

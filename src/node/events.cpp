@@ -36,9 +36,10 @@ bool is_routine(const port::Event& event) {
     return std::holds_alternative<port::QueryRequest>(asked->request) ||
            std::visit([](const auto& request) { return requires { request.key; }; }, asked->request);
   if (const auto* stored = std::get_if<port::StorageAnswered>(&event))
-    return stored->answer && (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica ||
-                              (stored->ticket.room == Room::atomic &&
-                               !std::holds_alternative<storage::CheckActorsAnswer>(*stored->answer)));
+    return (stored->answer || stored->answer.error().code == ErrorCode::overloaded) &&
+           (stored->ticket.room == Room::coordinator || stored->ticket.room == Room::replica ||
+            (stored->ticket.room == Room::atomic &&
+             !(stored->answer && std::holds_alternative<storage::CheckActorsAnswer>(*stored->answer))));
   const auto* arrived = std::get_if<port::MessageArrived>(&event);
   if (arrived == nullptr) return false;
   const auto is_for_coordinator = [](const auto* reply) {
@@ -123,8 +124,7 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   rooms.disk.on_stored(event.ticket, event.answer, rooms.tickets, now, out);
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
-  if (rooms.cluster && !(event.answer && std::holds_alternative<storage::UnsyncedPut>(*event.answer)))
-    rooms.cluster->flow.on_stored(event.ticket, now);
+  if (rooms.cluster) rooms.cluster->flow.on_stored(event, now);
   if (rooms.cluster && event.answer)
     for_each_collection(*event.answer, [&](Token collection) {
       rooms.cluster->replica.on_items_changed(collection, out);

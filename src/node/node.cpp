@@ -109,6 +109,7 @@ void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
     rooms_->see_to_requests(effects_before, now, out);
   else
     rooms_->after_step(effects_before, now, out);
+  if (auto refusal = cluster ? cluster->flow.take_refused_read() : std::nullopt) step(*std::move(refusal), now, out);
 }
 
 void Node::step(const AddressChanged& event, Instant now, port::Outbox& out) {

@@ -35,7 +35,7 @@ void Descent::disown(Step& step) const {
 }
 
 void Descent::on_timer(Step& step) {
-  if (stage_ != Stage::idle && step.view.now >= deadline_) give_up();
+  if (stage_ != Stage::idle && timeout_.has_elapsed(share_.first, step.view, step.out)) give_up();
 }
 
 bool Descent::on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step) {
@@ -75,7 +75,7 @@ bool Descent::on_reply(NodeId from, wire::SumsReply reply, Step& step) {
 
 void Descent::ask_for_sums(Step& step) {
   stage_ = Stage::sums;
-  deadline_ = step.deadline();
+  timeout_.start(step.view.now, step.config.patience);
   our_sums_.reset();
   their_sums_.reset();
   waiting_ = step.store(storage::SumLeaves{share_.second, bits_});
@@ -121,7 +121,7 @@ void Descent::next_leaf(Step& step) {
 void Descent::list_ours(Step& step) {
   ours_.asked = true;
   const auto tokens = storage::leaf_tokens(step.tokens_of(share_.second), bits_, nodes_.back());
-  deadline_ = step.deadline();
+  timeout_.start(step.view.now, step.config.patience);
   waiting_ = step.store(storage::ListDigests{.partition = share_.second,
                                              .first = tokens.first,
                                              .last = tokens.last,
@@ -131,7 +131,7 @@ void Descent::list_ours(Step& step) {
 
 void Descent::list_theirs(Step& step) {
   theirs_.asked = true;
-  deadline_ = step.deadline();
+  timeout_.start(step.view.now, step.config.patience);
   request_ = step.next_request();
   step.out.send(share_.first, wire::DigestsRequest{.request = request_,
                                                    .epoch = step.view.ring.version(share_.second),

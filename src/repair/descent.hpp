@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "flow/timeout.hpp"
 #include "repair/gaps.hpp"
 #include "repair/step.hpp"
 
@@ -22,7 +23,7 @@ class Descent {
   /// Tells the other side that one of the trees is wrong.
   void disown(Step& step) const;
 
-  std::optional<Instant> due() const { return idle() ? std::nullopt : std::optional(deadline_); }
+  std::optional<Instant> due() const { return idle() ? std::nullopt : std::optional(timeout_.due()); }
   void on_timer(Step& step);
   /// These are false for an answer to another caller.
   bool on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step& step);
@@ -54,7 +55,7 @@ class Descent {
 
   Share share_;
   Stage stage_{Stage::idle};
-  Instant deadline_;
+  flow::Timeout timeout_;
   std::uint32_t bits_{};              ///< of the sums that are asked for, or of the leaves that are listed
   std::vector<std::uint32_t> nodes_;  ///< that differ, one step higher; or the leaves that are left
   std::optional<std::vector<std::uint64_t>> our_sums_;

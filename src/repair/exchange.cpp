@@ -28,13 +28,13 @@ void Exchange::give_up() {
 }
 
 std::optional<Instant> Exchange::due(const Pace& pace) const {
-  if (!asked_.empty() || !pushed_.empty()) return deadline_;
+  if (!asked_.empty() || !pushed_.empty()) return timeout_.due();
   if (keys_.empty() || in_work() != 0) return std::nullopt;
   return pace.free_at();
 }
 
 void Exchange::on_timer(const Pace& pace, Step& step) {
-  if (step.view.now >= deadline_) {
+  if ((!asked_.empty() || !pushed_.empty()) && timeout_.has_elapsed(share_.first, step.view, step.out)) {
     asked_.clear();  // the next look finds again what still differs
     pushed_.clear();
   }
@@ -45,7 +45,7 @@ void Exchange::go_on(const Pace& pace, Step& step) {
   while (!keys_.empty() && in_work() < in_work_max && step.view.now >= pace.free_at()) {
     ring::Key key = std::move(keys_.back());
     keys_.pop_back();
-    deadline_ = step.deadline();
+    timeout_.start(step.view.now, step.config.patience);
     const wire::RequestId request = step.next_request();
     step.out.send(share_.first, wire::ReadRequest{.request = request,
                                                   .epoch = step.view.ring.version(share_.second),
@@ -98,7 +98,7 @@ std::uint64_t Exchange::push(One one, const causal::Object& merged, Pace& pace, 
     step.store(storage::KeepHint{share_.first, share_.second, std::move(one.key)});
     return 0;
   }
-  deadline_ = step.deadline();
+  timeout_.start(step.view.now, step.config.patience);
   const wire::RequestId request = step.next_request();
   wire::MergeRequest merge{.request = request,
                            .epoch = step.view.ring.version(share_.second),

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "flow/timeout.hpp"
 #include "repair/gaps.hpp"
 #include "repair/step.hpp"
 #include "transfer/pace.hpp"
@@ -59,7 +60,7 @@ class Exchange {
   std::map<port::Ticket, One> merging_;
   std::map<port::Ticket, One> reading_;
   std::map<wire::RequestId, One> pushed_;
-  Instant deadline_;
+  flow::Timeout timeout_;
   std::uint64_t bytes_sent_{};
 };
 

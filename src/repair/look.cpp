@@ -9,7 +9,7 @@ void Look::begin(Step& step) {
   auto shared = shared_partitions(step.view.ring, step.self, peer_);
   if (shared.empty()) return;
   stage_ = Stage::surveying;
-  deadline_ = step.deadline();
+  timeout_.start(step.view.now, step.config.patience);
   waiting_ = step.store(storage::Survey{std::move(shared)});
 }
 
@@ -19,7 +19,7 @@ bool Look::on_storage(port::Ticket ticket, Result<storage::Answer>& answer, Step
   if (!answer) return true;
   ours_ = std::move(expect<storage::SurveyAnswer>(*answer).partitions);
   stage_ = Stage::asked;
-  deadline_ = step.deadline();
+  timeout_.start(step.view.now, step.config.patience);
   request_ = step.next_request();
   step.out.send(peer_, wire::RepairMarks{request_, step.view.ring.epoch(), marks_of(ours_, request_)});
   step.out.notice(port::NoticeKind::repair_looked);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "flow/timeout.hpp"
 #include "repair/marks.hpp"
 #include "repair/step.hpp"
 #include "transfer/views.hpp"
@@ -30,7 +31,8 @@ class Look {
   explicit Look(NodeId peer) : peer_(peer) {}
 
   bool idle() const { return stage_ == Stage::idle; }
-  Instant deadline() const { return deadline_; }
+  Instant deadline() const { return timeout_.due(); }
+  bool has_timed_out(Step& step) { return !idle() && timeout_.has_elapsed(peer_, step.view, step.out); }
   void begin(Step& step);
   void give_up() { stage_ = Stage::idle; }
 
@@ -48,7 +50,7 @@ class Look {
   Stage stage_{Stage::idle};
   port::Ticket waiting_;
   wire::RequestId request_;
-  Instant deadline_;
+  flow::Timeout timeout_;
   std::vector<storage::PartitionSurvey> ours_;
 };
 

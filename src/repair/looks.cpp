@@ -56,7 +56,7 @@ std::optional<Instant> Looks::due() const {
 
 void Looks::on_timer(Step& step) {
   for (auto& [id, peer] : peers_) {
-    if (!peer.look.idle() && peer.look.deadline() <= step.view.now) {
+    if (peer.look.has_timed_out(step)) {
       peer.look.give_up();
       again(id, step);
     }

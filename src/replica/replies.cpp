@@ -34,7 +34,8 @@ wire::ReadReply full_reply(wire::RequestId request, Result<storage::Answer>&& an
           .reaped_ms = got.write.reaped_ms,
           .received_ms = got.write.received_ms,
           .unreceived = std::move(got.write.unreceived),
-          .is_outline = got.is_outline};
+          .is_outline = got.is_outline,
+          .found_nothing = got.write.found_nothing};
 }
 
 wire::ReadReply digest_reply(wire::RequestId request, Result<storage::Answer>&& answer) {

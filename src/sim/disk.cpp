@@ -156,7 +156,16 @@ void Disk::write_and_tell() {
 
 void Disk::answer(std::vector<port::Ticket> tickets, std::vector<Result<storage::Answer>> answers) {
   agenda_.after(hop, [this, life = life_, tickets = std::move(tickets), answers = std::move(answers)]() mutable {
-    for (std::size_t i = 0; i < tickets.size() && life == life_; ++i) on_answered(tickets[i], std::move(answers[i]));
+    for (std::size_t i = 0; i < tickets.size() && life == life_; ++i) {
+      if (speed_.read_rate == 0 || !answers[i] || !std::holds_alternative<storage::GetAnswer>(*answers[i])) {
+        on_answered(tickets[i], std::move(answers[i]));
+        continue;
+      }
+      reading_until_ = std::max(reading_until_, agenda_.now()) + time_at(speed_.read_rate, 1);
+      agenda_.at(reading_until_, [this, life, ticket = tickets[i], row = std::move(answers[i])]() mutable {
+        if (life == life_) on_answered(ticket, std::move(row));
+      });
+    }
   });
 }
 

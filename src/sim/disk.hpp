@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -21,6 +22,7 @@ struct DiskSpeed {
   std::uint32_t slow_per_mille = 0;  ///< some commits take much longer
   Duration slow_max = 300ms;
   std::uint64_t rate = 0;  ///< bytes per second, as flow::work_of() counts them; 0: unlimited
+  std::uint64_t read_rate = 0;  ///< rows per second, as if none were cached; 0: unlimited
 
   friend bool operator==(const DiskSpeed&, const DiskSpeed&) = default;
 };
@@ -92,7 +94,7 @@ class Disk {
   /// Returns whether a put or a merge waits for the disk.
   bool is_writing() const;
   /// Returns how long the work that has not begun will take at the disk's rate.
-  Duration backlog() const { return time_to_write(waiting_); }
+  Duration backlog() const { return std::max(time_to_write(waiting_), reading_until_ - agenda_.now()); }
   DiskSpeed& speed() { return speed_; }
 
   Answered on_answered;
@@ -147,6 +149,7 @@ class Disk {
   bool announces_restores_{};
   bool restored_{};
   bool may_be_damaged_{};
+  Instant reading_until_;  ///< see DiskSpeed::read_rate
   Instant worked_at_;
   bool idle_awaited_{};
 };

@@ -210,6 +210,7 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::disk_not_limited, "disk_not_limited", "writes go to the disk however long its queue is", needs_history},
     {Bug::link_not_limited, "link_not_limited", "writes go to a peer however long the link's queue is", needs_history},
     {Bug::loop_not_limited, "loop_not_limited", "requests begin however late the event loop is", needs_history},
+    {Bug::reads_not_limited, "reads_not_limited", "reads go to the disk however many wait there", needs_history},
     {Bug::late_request_kept, "late_request_kept", "a request waits until its deadline", needs_history},
     {Bug::page_asked_twice, "page_asked_twice", "pages have a fixed size and timeout", needs_history},
     {Bug::hung_replica_awaited, "hung_replica_awaited", "a forwarded write waits for a hung replica", needs_history},

@@ -15,6 +15,11 @@ void OpenLoad::drain() {
   world_.run_until([this] { return waiting_ == 0; }, 10 * config_.timeout);
 }
 
+port::ClientRequest OpenLoad::read_of(const ring::Key& key, QuorumLevel r) const {
+  if (config_.atomic) return port::AtomicRequest{key, {}, config_.timeout};
+  return port::GetRequest{key, r, config_.timeout};
+}
+
 void OpenLoad::begin() {
   const std::string name = "load" + std::to_string(writes_.size());
   Write& write = writes_.emplace_back(*(config_.atomic ? ring::Key::make_atomic("", name) : ring::Key::make("", name)),
@@ -25,7 +30,9 @@ void OpenLoad::begin() {
     std::memcpy(&value[at], &word, sizeof word);
   }
   port::ClientRequest request;
-  if (config_.atomic)
+  if (config_.reads)
+    request = read_of(write.key, {});
+  else if (config_.atomic)
     request = port::AtomicRequest{write.key, {wire::AtomicOperation::Kind::put, std::move(value)}, config_.timeout};
   else
     request = port::PutRequest{
@@ -41,9 +48,7 @@ void OpenLoad::begin() {
 }
 
 std::optional<bool> OpenLoad::exists(const Write& write) {
-  const auto reply = config_.atomic
-                         ? world_.ask(0, port::AtomicRequest{write.key, {}, config_.timeout})
-                         : world_.ask(0, port::GetRequest{write.key, {QuorumLevel::Kind::all}, config_.timeout});
+  const auto reply = world_.ask(0, read_of(write.key, {QuorumLevel::Kind::all}));
   if (const auto* plain = reply ? std::get_if<port::GetReply>(&*reply) : nullptr) return !plain->values.empty();
   if (const auto* atomic = reply ? std::get_if<port::AtomicReply>(&*reply) : nullptr) return atomic->found();
   return std::nullopt;

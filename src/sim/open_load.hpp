@@ -8,7 +8,7 @@
 
 namespace starling::sim {
 
-/// Writes new keys at a given rate, however slowly they are answered. Nothing is retried.
+/// Writes or reads new keys at a given rate, however slowly they are answered. Nothing is retried.
 class OpenLoad {
  public:
   struct Write {
@@ -25,6 +25,7 @@ class OpenLoad {
     std::size_t value_bytes{};
     Duration timeout{};
     bool atomic{};
+    bool reads{};  ///< the keys are only read
   };
 
   OpenLoad(World& world, Config config) : world_(world), config_(std::move(config)), random_(world.random().fork()) {}
@@ -40,6 +41,7 @@ class OpenLoad {
   Config& config() { return config_; }
 
  private:
+  port::ClientRequest read_of(const ring::Key& key, QuorumLevel r) const;
   void begin();
 
   World& world_;

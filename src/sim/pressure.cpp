@@ -41,6 +41,8 @@ class PressureTrial {
         load_(world_, {.hosts = {0, 1, 2}, .value_bytes = 256, .timeout = 1350ms + 4 * round_trip_}) {
     result_.seed = config.seed;
     result_.hosts = world_.hosts();
+    load_.config().reads =
+        kind_ == Pressure::disk && config.seed / static_cast<std::uint64_t>(Pressure::kinds) % 3 == 2;
     for (HostIndex host = 0; config.keeps_log && host < world_.hosts(); ++host)
       world_.host(host).on_notice = [this, host](const port::Notice& notice) {
         if (notice.severity != port::Severity::count)
@@ -148,14 +150,19 @@ class PressureTrial {
     load_.offer(capacity / 3, 3s);
     const auto units_per_second = static_cast<Duration::rep>(units() - before);
     for (HostIndex host = 0; host < replicas; ++host) {
-      if (kind_ == Pressure::disk) world_.host(host).disk().speed().rate = capacity * bytes;
+      DiskSpeed& speed = world_.host(host).disk().speed();
+      if (load_.config().reads)  // a plain read needs one row and a digest, an atomic one a majority's rows
+        speed.read_rate = capacity * (load_.config().atomic ? 2 : 1) / replicas;
+      else if (kind_ == Pressure::disk)
+        speed.rate = capacity * bytes;
       if (kind_ == Pressure::cpu) world_.host(host).limit_loop(Duration(1s) / units_per_second);
     }
   }
 
   void overload() {
     Random& random = world_.random();
-    const std::uint64_t capacity = kind_ == Pressure::cpu ? 600 + random.below(600) : 100 + random.below(150);
+    const std::uint64_t capacity =
+        kind_ == Pressure::cpu || load_.config().reads ? 600 + random.below(600) : 100 + random.below(150);
     const std::uint64_t factor = std::array<std::uint64_t, 3>{2, 4, 10}.at(random.below(3));
     if (kind_ != Pressure::cpu)
       load_.config().value_bytes = (kind_ == Pressure::link ? 8192U : 4096U) << random.below(3);
@@ -171,13 +178,14 @@ class PressureTrial {
       return write.is_done() && *write.ended >= from && *write.ended < to &&
              *write.ended <= write.began + load_.config().timeout;
     }));
-    std::string story = fmt::format("{} {} writes of {} bytes were done at {} times a capacity for {}", done,
-                                    load_.config().atomic ? "atomic" : "plain", load_.config().value_bytes, factor,
-                                    in(to - from, capacity));
+    std::string story = fmt::format(
+        "{} {} {} were done at {} times a capacity for {}", done, load_.config().atomic ? "atomic" : "plain",
+        load_.config().reads ? "reads" : fmt::format("writes of {} bytes", load_.config().value_bytes), factor,
+        in(to - from, capacity));
     result_.log += result_.log.empty() ? "" : story + "\n";
     check("goodput", 2 * done >= in(to - from, capacity), [&] { return story; });
     check_in_time("recovery", to + recovery_max);
-    check_outcomes();
+    if (!load_.config().reads) check_outcomes();
   }
 
   /// Returns the bytes of the values.

@@ -93,6 +93,8 @@ class Engine {
   /// Of a transaction that makes room, or needs next to none and cannot wait: on a full disk too. `disk_full` where
   /// there is no reserve.
   virtual Result<> begin_on_reserve() = 0;
+  /// Returns whether what is left of the reserve is needed for compaction, for records and for a start.
+  virtual bool is_reserve_low() { return false; }
   virtual Result<> commit() = 0;
   /// commit() in two halves. After the first one the transaction has its room, and a crash may still lose it. Only
   /// reads come between the two. An engine that cannot part them does all in the first one.

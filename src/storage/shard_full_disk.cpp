@@ -34,6 +34,10 @@ struct MayUseReserve {
 
 bool may_use_reserve(const Command& command) { return std::visit(MayUseReserve{}, command); }
 
+bool may_add_row(const Command& command) {
+  return std::holds_alternative<Put>(command) || std::holds_alternative<Merge>(command);
+}
+
 }  // namespace
 
 std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span<Command> commands,
@@ -58,8 +62,9 @@ std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span
 void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answer>> answers) {
   std::vector<Command> chosen;
   std::vector<std::size_t> places;
+  const bool is_low = engine_->is_reserve_low();
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    if (answers[i] || !may_use_reserve(commands[i])) continue;
+    if (answers[i] || !may_use_reserve(commands[i]) || (is_low && may_add_row(commands[i]))) continue;
     chosen.push_back(std::move(commands[i]));
     places.push_back(i);
   }

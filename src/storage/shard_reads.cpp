@@ -35,7 +35,8 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
       .remembered_ms = replaced_.now_ms() - since,
       .reaped_ms = reaped_ms_,
       .received_ms = replaced_.now_ms() - since,
-      .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms())};
+      .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms()),
+      .found_nothing = replaced_.spilled().has_found_nothing(key, write_id)};
   for (const UnreceivedActor& one : memory.unreceived) memory.received_ms = std::min(memory.received_ms, one.age_ms);
   return memory;
 }

@@ -17,11 +17,11 @@ constexpr std::size_t ids_per_page = 128;
 constexpr std::size_t pages_max = 1024;
 
 std::uint64_t id_of(const ring::Key& key, std::uint64_t request) { return hash_words(key.token.value, request); }
+/// The record of a touch that found nothing also holds its answer, which is kept under a second id.
+std::uint64_t found_nothing_id(const ring::Key& key, std::uint64_t request) { return ~id_of(key, request); }
 
-/// The record of a touch that found nothing also holds its answer.
 bool may_spill(const causal::Sibling& sibling) {
-  return causal::is_retry_record(sibling) &&
-         (sibling.flags & (causal::write_replaced_flag | causal::found_nothing_flag)) == causal::write_replaced_flag;
+  return causal::is_retry_record(sibling) && (sibling.flags & causal::write_replaced_flag) != 0;
 }
 
 }  // namespace
@@ -64,6 +64,7 @@ std::vector<std::uint64_t> SpilledRetries::spill(const ring::Key& key, causal::O
     const std::uint64_t request = causal::recorded_request(sibling);
     if (!may_spill(sibling) || std::pair(sibling.hlc, sibling.dot) >= first_kept) return false;
     add(id_of(key, requests.emplace_back(request)));
+    if ((sibling.flags & causal::found_nothing_flag) != 0) add(found_nothing_id(key, request));
     return true;
   });
   return requests;
@@ -71,6 +72,10 @@ std::vector<std::uint64_t> SpilledRetries::spill(const ring::Key& key, causal::O
 
 bool SpilledRetries::contains(const ring::Key& key, std::uint64_t request) const {
   return !ids_.empty() && ids_.contains(id_of(key, request));
+}
+
+bool SpilledRetries::has_found_nothing(const ring::Key& key, std::uint64_t request) const {
+  return !ids_.empty() && ids_.contains(found_nothing_id(key, request));
 }
 
 void SpilledRetries::add(std::uint64_t id) {

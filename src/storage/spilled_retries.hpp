@@ -26,6 +26,8 @@ class SpilledRetries {
   /// Moves the row's older marked records here, if it has many. Returns their request ids.
   std::vector<std::uint64_t> spill(const ring::Key& key, causal::Object& row);
   bool contains(const ring::Key& key, std::uint64_t request) const;
+  /// Returns whether the write is in the set, and is a touch that found no value.
+  bool has_found_nothing(const ring::Key& key, std::uint64_t request) const;
 
  private:
   void add(std::uint64_t id);

@@ -26,6 +26,8 @@ struct WriteMemory {
   /// therefore does not know. Valid only with the full state.
   std::uint64_t received_ms{};
   std::vector<UnreceivedActor> unreceived{};  ///< the same by actor; empty from an older release
+  bool found_nothing{};  ///< it is a touch that found no value, and its record has left the row. Only with the full
+                         ///< state
 };
 
 }  // namespace starling::storage

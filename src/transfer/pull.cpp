@@ -33,7 +33,6 @@ void Pull::begin(Share share, std::optional<causal::Seen> theirs, port::Step& st
   at_end_ = false;
   old_keys_listed_ = true;
   stage_ = Stage::surveying;
-  deadline_ = step.view.now + manner_.patience;
   waiting_ = step.store(storage::Survey{{share_.second}});
 }
 
@@ -41,23 +40,20 @@ void Pull::give_up() { stage_ = Stage::idle; }
 
 std::optional<Instant> Pull::due(const Pace& pace) const {
   if (stage_ == Stage::pausing) return pace.free_at();
-  if (stage_ == Stage::asked) return deadline_;
+  if (stage_ == Stage::asked) return timeout_.due();
   return std::nullopt;
 }
 
 void Pull::on_timer(Pace& pace, port::Step& step) {
   if (stage_ == Stage::pausing) return ask(pace, step);
-  if (stage_ != Stage::asked || step.view.now < deadline_) return;
-  if (flow::is_overdue(step.view, share_.first, asked_at_, manner_.patience, step.out)) return give_up();
-  deadline_ = step.view.now + manner_.patience / 8;
+  if (stage_ == Stage::asked && timeout_.has_elapsed(share_.first, step.view, step.out)) give_up();
 }
 
 void Pull::ask(Pace& pace, port::Step& step) {
   stage_ = Stage::pausing;
   if (step.view.now < pace.free_at()) return;
   stage_ = Stage::asked;
-  asked_at_ = step.view.now;
-  deadline_ = step.view.now + manner_.patience;
+  timeout_.start(step.view.now, manner_.patience);
   request_ = step.next_request();
   step.out.send(share_.first, wire::PullRequest{.request = request_,
                                                 .epoch = version_,

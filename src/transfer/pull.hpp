@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "causal/seen.hpp"
+#include "flow/timeout.hpp"
 #include "port/step.hpp"
 #include "ring/key.hpp"
 #include "transfer/pace.hpp"
@@ -88,8 +89,7 @@ class Pull {
   bool gives_way_{};  ///< to those who asked something of this node or the source when the page was asked for
   bool source_is_busy_{};
   Instant merging_since_;
-  Instant asked_at_;
-  Instant deadline_;  ///< from then on the answer may be overdue
+  flow::Timeout timeout_;
   std::uint64_t rows_{};
   std::uint64_t bytes_{};
 };

@@ -82,6 +82,11 @@ struct AtomicAccepted {
   std::uint64_t floor{};   ///< with `outbid`: the sender refuses lower rounds for every key
   friend bool operator==(const AtomicAccepted&, const AtomicAccepted&) = default;
 };
+/// Hands a node that gains partitions the receipts that have left their registers (atomic/offload.hpp).
+struct AtomicReceipts {
+  std::vector<AtomicReceipt> receipts;
+  friend bool operator==(const AtomicReceipts&, const AtomicReceipts&) = default;
+};
 /// Ends a subscription: the sender has accepted a proposal for the key.
 struct AtomicChanged {
   Token token;

@@ -68,7 +68,7 @@ constexpr MessageKind kind(Type<ReadReply>) { return {1, "read_reply"}; }
 auto fields(Of<ReadReply> auto& m) {
   return list(m.request, m.error, m.digest, m.object, since(3, m.verified), since(4, m.write_replaced),
               since(5, m.remembered_ms), since(5, m.reaped_ms), since(5, m.received_ms), since(6, m.unreceived),
-              since(6, m.is_outline));
+              since(6, m.is_outline), since(6, m.found_nothing));
 }
 constexpr MessageKind kind(Type<MergeRequest>) { return {2, "merge_request"}; }
 auto fields(Of<MergeRequest> auto& m) {
@@ -311,6 +311,8 @@ auto fields(Of<AtomicAccept> auto& m) {
 }
 constexpr MessageKind kind(Type<AtomicAccepted>) { return {54, "atomic_accepted", 4}; }
 auto fields(Of<AtomicAccepted> auto& m) { return list(m.request, m.error, m.outbid, since(5, m.floor)); }
+constexpr MessageKind kind(Type<AtomicReceipts>) { return {70, "atomic_receipts", 6}; }
+auto fields(Of<AtomicReceipts> auto& m) { return std::tie(m.receipts); }
 constexpr MessageKind kind(Type<AtomicChanged>) { return {60, "atomic_changed", 5}; }
 auto fields(Of<AtomicChanged> auto& m) { return std::tie(m.token); }
 constexpr MessageKind kind(Type<AtomicSync>) { return {55, "atomic_sync", 4}; }

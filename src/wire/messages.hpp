@@ -58,6 +58,7 @@ struct ReadReply {
   std::uint64_t received_ms{};
   std::vector<storage::UnreceivedActor> unreceived{};
   bool is_outline{};
+  bool found_nothing{};  ///< as in storage::WriteMemory
   friend bool operator==(const ReadReply&, const ReadReply&) = default;
 };
 
@@ -346,7 +347,8 @@ struct Message
                    LineageReply, Reach, CommitLatency, EpochReport, ClockProbe, ClockReply, AtomicForward,
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
                    AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport,
-                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged, FlowMark, FlowAck> {
+                   BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged, FlowMark, FlowAck,
+                   AtomicReceipts> {
   using variant::variant;
   Message();
   Message(const Message&);

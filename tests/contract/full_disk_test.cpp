@@ -123,6 +123,16 @@ TEST_CASE("a node starts on a full disk although another program takes all space
   }
 }
 
+TEST_CASE("a node starts and keeps its records after tombstones have filled the reserve") {
+  Full disk(100'000);
+  std::uint64_t absent = disk.fill(900);
+  while (absent < 20'000 && disk.erase(absent)) ++absent;
+  for (int life = 0; life < 3; ++life) {
+    disk.restart();
+    REQUIRE(disk.run(SaveRecord{"ring", Bytes(3000, 'r')}));
+  }
+}
+
 TEST_CASE("a disk that was enlarged takes writes again, without a start") {
   Full disk(500'000);
   disk.fill(5000);

@@ -127,6 +127,23 @@ struct Viewer final : gateway::Receiver {
 
 }  // namespace
 
+TEST_CASE("an upload with w=one works at a node that is cut off") {
+  Scene scene(31, 3);
+  for (const HostIndex other : {1U, 2U}) scene.world.cut(0, other);
+  scene.world.run_for(15s);
+  Viewer viewer{scene.world};
+  const Bytes bytes = film(1);
+  const gateway::Options one{.w = {port::QuorumLevel::Kind::one}};
+  UploadToken token =
+      viewer.run<gateway::Progress>("kv.upload_begin", gateway::op::UploadBegin{viewer.key}, one).value().token;
+  token = viewer.run<gateway::Progress>("kv.upload_write", gateway::op::UploadWrite{token, bytes}, one).value().token;
+  REQUIRE(viewer.run<port::PutReply>("kv.upload_commit", gateway::op::UploadCommit{token, {}}, one));
+  scene.world.heal();
+  scene.world.run_for(30s);
+  viewer.host = 1;
+  CHECK(viewer.read(viewer.get().values.at(0)) == bytes);
+}
+
 TEST_CASE("an upload goes on at another node when its node is killed in the middle") {
   Scene scene(31, 4);
   Viewer viewer{scene.world};

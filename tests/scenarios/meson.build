@@ -14,8 +14,8 @@ test('a cluster serves at new addresses while its nodes dial each other', scenar
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.
 # `mutants` prints how each planted bug was caught: by which seed, or by a history of its own.
 subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'exclusion_scenario', 'expiry_scenario',
-  'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'mutants',
-  'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario', 'zones_scenario']
+  'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
+  'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario', 'zones_scenario']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp',
@@ -26,11 +26,9 @@ endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, timeout: 1800,
-    args: ['--source-file=*/@0@_test.cpp'.format(subject), '--test-case-exclude=known fault*'],
+    args: '--source-file=*/@0@_test.cpp'.format(subject),
     suite: ['scenarios', 'deep'], priority: subject == 'mutants' ? 1 : 0)
 endforeach
-test('a rolled-back node accepts the contexts of the cluster', by_subject, args: '--test-case=known fault*',
-  suite: ['scenarios', 'deep', 'known_fault'])
 
 foreach replicas : ['3', '5']
   test('lost state with N = ' + replicas, kvsim, suite: ['scenarios', 'deep'], timeout: 600, args: ['--seeds', '20', '--lost-state',
@@ -75,14 +73,12 @@ test('a node is reached soon after its copy has gone', kvsim, args: ['--seed', '
   suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
 
 foreach name, seed : {
-  # Before its first measurement, the window of a link of 2 Mbit/s and 271 ms grows to four seconds of hints.
-  'a new window does not flood a narrow link': '1798900000072',
-  # Atomic writes at ten times the capacity of disks of 0.5 MB/s get a quarter of it.
+  # A member returns, and its hints go out before the others have polled which protocol it speaks.
+  'hints do not flood the link to a returning member': '1798900000072',
+  # Atomic writes at ten times the capacity of disks of 0.5 MB/s.
   'atomic writes keep their goodput on very slow disks': '1798900000074',
+  # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
+  'a slow proposer still answers after a second one has refused': '318',
 }
-  test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+  test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
-
-# A write is refused with DISK_FULL although a quorum has space.
-test('one full disk refuses no write', kvsim, args: ['--seed', '1798910000521', '--nodes', '3', '--data-model', '--lost-state'],
-  suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)

@@ -115,6 +115,21 @@ TEST_CASE("retries: a retry that found nothing stops the attempt in a frozen coo
   }
 }
 
+TEST_CASE("retries: touches that found nothing keep their answers, and their key stays light while a replica is down") {
+  RetryScene scene;
+  scene.begin(Retried::touch, 1000);
+  scene.write(0, {.tombstone = true});
+  scene.world.host(2).kill();
+  scene.next_attempt();
+  const port::ClientRequest first_retry = scene.next_attempt();
+  auto retry = std::get<port::TouchRequest>(first_retry);
+  for (int touch = 0; touch < 1100; ++touch, ++retry.request_id)
+    REQUIRE(scene.ask<port::PutReply>(0, retry).siblings == 0);
+  CHECK(causal::count_retry_records(scene.row(0)) < 20);
+  scene.overwrite(0, "new");
+  CHECK(scene.ask<port::PutReply>(1, first_retry).siblings == 0);
+}
+
 TEST_CASE("retries: a retry of a replaced write is done if enough replicas remember, and else in doubt") {
   for (const Retried kind : all_retried) {
     for (const std::vector<HostIndex>& restarted : {std::vector<HostIndex>{}, {0}, {0, 1, 2}}) {

@@ -194,7 +194,7 @@ TEST_CASE("users: the first one replaces the context secret without a failed req
   CHECK_FALSE(scene.put_error(1, fresh));
 }
 
-TEST_CASE("known fault: a node that is rolled back while it is cut off accepts the cluster's contexts") {
+TEST_CASE("users: a node that is rolled back while it is cut off does not call the cluster's contexts bad") {
   WithUsers scene(3);
   const DirectoryCopy before = scene.world.host(2).disk().copy();
   scene.change(0, PolicyKind::add, "ann");

@@ -41,6 +41,11 @@ Result<> FreeSpace::use_reserve() {
   return {};
 }
 
+bool FreeSpace::is_reserve_low() {
+  Log& log = store_.log();
+  return log.reserve().held() + log.recycled_bytes() + log.disk_space().free_bytes < reserve_bytes_ * 3 / 8;
+}
+
 Result<> FreeSpace::begin() {
   auto begun = store_.begin();
   if (!is_disk_full(begun)) return begun;

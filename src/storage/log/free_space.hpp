@@ -19,6 +19,8 @@ class FreeSpace {
   Result<> may_grow();
   /// Admits a transaction that may use the reserve.
   Result<> use_reserve();
+  /// Acts as Engine::is_reserve_low().
+  bool is_reserve_low();
   Result<> begin();
   Result<> commit();
 

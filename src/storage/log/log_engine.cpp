@@ -139,6 +139,8 @@ Result<> LogEngine::begin_on_reserve() {
   return may ? state_->space.begin() : may;
 }
 
+bool LogEngine::is_reserve_low() { return state_->space.is_reserve_low(); }
+
 Result<> LogEngine::commit() {
   auto written = commit_unsynced();
   return written ? sync() : written;

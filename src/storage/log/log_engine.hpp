@@ -27,6 +27,7 @@ class LogEngine final : public Engine {
 
   Result<> begin() override;
   Result<> begin_on_reserve() override;
+  bool is_reserve_low() override;
   Result<> commit() override;
   Result<> commit_unsynced() override;
   Result<> sync() override;

@@ -75,6 +75,7 @@ constexpr std::array all = std::to_array<PlantedHistory>({
     {Bug::disk_not_limited, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
     {Bug::loop_not_limited, "goodput", "the load exceeds the event loops' rate", pressure_seeds<Pressure::cpu>},
+    {Bug::reads_not_limited, "goodput", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::page_asked_twice, "bulk", "a node joins over a narrow link", pressure_seeds<Pressure::join>},
     {Bug::hung_replica_awaited, "availability", "a replica hangs", pressure_seeds<Pressure::hung_replica>},

@@ -69,5 +69,14 @@ TEST_CASE_FIXTURE(BurstWorld, "a retry is in doubt at replicas that were not han
   check_in_doubt(propose(d, c, retry_of(increment(10), 6s)));
 }
 
+TEST_CASE_FIXTURE(BurstWorld, "offloaded receipts move with their key") {
+  set_replicas({a, b, c}, {d, c});
+  for (const NodeId node : {a, b, c, d}) announce_ring(node);
+  pull(a, d);
+  set_replicas({d, c});
+  CHECK(propose(d, c, in_session(10, 2)).value().value == "1");
+  CHECK(ask(d).value().value == "204");
+}
+
 }  // namespace
 }  // namespace starling::atomic::test

@@ -112,6 +112,15 @@ TEST_CASE("the driver's refusals come as responses") {
   CHECK(surplus.session.closing());
 }
 
+TEST_CASE("an overload says how long to wait, in whole seconds and in milliseconds") {
+  HttpClient client;
+  client.send(request("GET /v1/kv/a"));
+  const std::string answer = client.answer_with(port::Failure{{ErrorCode::overloaded, "the disk", 240}, {}});
+  CHECK(status_of(answer) == 503);
+  CHECK(has(answer, "Retry-After: 1\r\n"));
+  CHECK(has(body_of(answer), R"("retry_after_ms":240)"));
+}
+
 TEST_CASE("a client that closes its side with its last request is answered") {
   HttpClient client;
   client.send(request("GET /v1/kv/a") + request("GET /v1/kv/b"));

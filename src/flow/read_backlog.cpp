@@ -1,0 +1,46 @@
+#include "flow/read_backlog.hpp"
+
+#include <algorithm>
+
+namespace starling::flow {
+namespace {
+
+/// A faster read has found its row in memory, or a disk without a queue.
+constexpr Duration latency_min = 20ms;
+constexpr Duration measurement_lifetime = 1s;
+constexpr Duration burst_length = 1s;
+constexpr Duration burst_delay_max = 250ms;
+constexpr Duration standing_delay_max = 100ms;
+
+}  // namespace
+
+Duration ReadBacklog::Sample::time_per_read(Instant now) const {
+  return now < submitted + latency_min ? Duration() : (now - submitted) / ahead;
+}
+
+void ReadBacklog::on_backlog(port::Ticket ticket, Instant now) {
+  if (sample_) return;
+  sample_ = {ticket, now, outstanding_};
+  if (!is_measured(now)) began_ = now;
+}
+
+void ReadBacklog::end_sample(Instant now) {
+  const Duration measured = sample_->time_per_read(now);
+  sample_.reset();
+  if (measured == Duration()) return;
+  time_per_read_ = measured;
+  measured_ = now;
+}
+
+bool ReadBacklog::is_measured(Instant now) const { return measured_ && now < *measured_ + measurement_lifetime; }
+
+Duration ReadBacklog::delay(Instant now) const {
+  return outstanding_ *
+         std::max(is_measured(now) ? time_per_read_ : Duration(), sample_ ? sample_->time_per_read(now) : Duration());
+}
+
+Duration ReadBacklog::delay_max(Instant now) const {
+  return now < began_ + burst_length ? burst_delay_max : standing_delay_max;
+}
+
+}  // namespace starling::flow

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/time.hpp"
+#include "port/outbox.hpp"
+
+namespace starling::flow {
+
+/// Predicts how long a read will wait for the disk. Reads finish in any order, and most need no disk at all, so they
+/// have no Window. They are counted, and while there are many, one at a time is timed.
+class ReadBacklog {
+ public:
+  void on_submitted(port::Ticket ticket, Instant now) {
+    if (++outstanding_ > outstanding_min) on_backlog(ticket, now);
+  }
+  /// May also be called for an answer of which it is unknown whether it belongs to a read.
+  void on_answered(port::Ticket ticket, Instant now) {
+    outstanding_ -= outstanding_ > 0 ? 1 : 0;
+    if (sample_ && sample_->ticket == ticket) end_sample(now);
+  }
+
+  /// Returns whether a further read should be refused. As at a Gate, a burst may wait longer than a standing backlog.
+  /// A read that completes work under way gets a `slack` of 2.
+  bool is_too_long(Instant now, std::int64_t slack = 1) const {
+    return outstanding_ > slack * outstanding_min && delay(now) > slack * delay_max(now);
+  }
+  Duration delay(Instant now) const;
+
+ private:
+  /// Fewer reads are no backlog, however slow they are: they may wait for one bad sector, or for one commit.
+  static constexpr std::int64_t outstanding_min = 32;
+
+  struct Sample {
+    port::Ticket ticket;
+    Instant submitted;
+    std::int64_t ahead{};
+
+    Duration time_per_read(Instant now) const;
+  };
+
+  void on_backlog(port::Ticket ticket, Instant now);
+  void end_sample(Instant now);
+  bool is_measured(Instant now) const;
+  Duration delay_max(Instant now) const;
+
+  std::int64_t outstanding_{};
+  std::optional<Sample> sample_;
+  Duration time_per_read_{};
+  std::optional<Instant> measured_;  ///< when `time_per_read_` was
+  Instant began_;                    ///< the present series of measurements
+};
+
+}  // namespace starling::flow
