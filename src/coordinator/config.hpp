@@ -34,6 +34,9 @@ using port::View;
 /// Expired values stay on the disks this long, so that a touch that found them alive can finish.
 inline constexpr std::uint64_t expiry_grace_ms = 4'000;
 
+/// How often a request that waits for the cluster's time looks again.
+inline constexpr Duration time_poll = 5ms;
+
 /// Counts the keys whose expired values this node removes.
 struct Removals {
   std::size_t in_flight{};

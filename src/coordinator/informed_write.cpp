@@ -16,7 +16,6 @@
 namespace starling::coordinator {
 namespace {
 
-constexpr Duration time_poll = 5ms;
 /// A client may have retried an attempt that is so old.
 constexpr std::uint64_t late_ms = 500;
 /// First attempts add no retry record to a key that has this many.

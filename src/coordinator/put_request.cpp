@@ -341,10 +341,17 @@ void PutRequest::hint_those_without(Step& step) {
   }
 }
 
+Instant PutRequest::answer_by(const Step& step) {
+  if (!answer_by_) answer_by_ = step.view.now + std::min(confirmation_timeout, step.ttl() / 2);
+  return *answer_by_;
+}
+
 void PutRequest::answer_when_decided(Step& step) {
   const Quorum& acks = set_->acks;
   const bool one_fewer = planted(Bug::write_by_one_fewer) && acks.votes() + 1 == acks.needed();
   const ClusterTime& time = step.view.time;
+  // Just after a jump of its clock, this node asks the others for the time again.
+  if (write_.confirm_by != 0 && !time.latest && step.view.now < answer_by(step)) return step.wake_after(time_poll);
   const bool too_late = write_.confirm_by != 0 && (!time.latest || time.has_passed(write_.confirm_by));
   if (too_late && !planted(Bug::late_touch_confirmed)) {
     leave_in_doubt(requester_, "the value may have expired before the touch was stored", holders(), step.out);
@@ -365,10 +372,8 @@ void PutRequest::answer_when_decided(Step& step) {
 
 void PutRequest::answer_done(Step& step) {
   const std::uint32_t unconfirmed = expired_.unconfirmed(step.view.ring.preference_list(write_.partition));
-  if (unconfirmed > 0 && !set_->acks.all_voted()) {
-    if (!answer_by_) answer_by_ = step.view.now + std::min(confirmation_timeout, step.ttl() / 2);
-    if (step.view.now < *answer_by_) return step.wake_after(*answer_by_ - step.view.now);
-  }
+  if (unconfirmed > 0 && !set_->acks.all_voted() && step.view.now < answer_by(step))
+    return step.wake_after(answer_by(step) - step.view.now);
   siblings_ += unconfirmed;
   // With siblings that the client has not read the context would cover them, and its next put erase them.
   const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || !dot_;

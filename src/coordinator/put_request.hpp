@@ -53,6 +53,8 @@ class PutRequest {
   void record_ack(NodeId replica, Step& step) const;
   Progress on_vote(NodeId voter, bool yes, Step& step);
   Progress conclude(Step& step);
+  /// Returns until when a committed write may wait for what improves its answer.
+  Instant answer_by(const Step& step);
   void answer_when_decided(Step& step);
   void answer_done(Step& step);
   bool waits_at_gate(Step& step);

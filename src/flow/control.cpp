@@ -80,12 +80,12 @@ void Control::mark_loop(Instant now, port::Outbox& out) {
   out.arm({port::Room::flow, last_mark_}, now);  // it elapses when the loop has done all that is ready now
 }
 
-void Control::account(std::size_t first, const port::View& view, port::Outbox& out) {
+void Control::account(std::size_t first, const port::Peers& peers, Instant now, port::Outbox& out) {
   auto& effects = out.effects();
   for (std::size_t index = first; index < effects.size(); ++index) {
     const auto* store = std::get_if<port::Store>(&effects[index]);
     auto* send = std::get_if<port::SendMessage>(&effects[index]);
-    if (store != nullptr ? account(*store, view.now, out) : send != nullptr && account(*send, view, out))
+    if (store != nullptr ? account(*store, now, out) : send != nullptr && account(*send, peers, now, out))
       effects.erase(effects.begin() + static_cast<std::ptrdiff_t>(index--));
   }
 }
@@ -114,8 +114,7 @@ bool Control::account(const port::Store& store, Instant now, port::Outbox& out) 
   return false;
 }
 
-std::optional<port::StorageAnswered> Control::take_refused_read() {
-  if (refused_reads_.empty()) return std::nullopt;
+port::StorageAnswered Control::take_refused_read() {
   port::StorageAnswered refusal = std::move(refused_reads_.back());
   refused_reads_.pop_back();
   return refusal;
@@ -143,20 +142,19 @@ void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
   if (!last_store_ && disk_marks_.empty()) disk_.window.on_drained();
 }
 
-bool Control::account(port::SendMessage& send, const port::View& view, port::Outbox& out) {
+bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out) {
   const std::uint64_t work = work_of(send.message);
   if (work == 0) return false;
   const NodeId to = send.to;
   Peer& peer = peers_[to];
-  peer.measured = peer.measured || view.peers.speaks(to) >= wire::flow_version;
+  peer.measured = peer.measured || peers.speaks(to) >= wire::flow_version;
   if (!peer.measured) return false;
 
   const bool background = is_background(send.message);
   const bool is_reply = !background && send.deadline != Instant();
-  const bool may_pass =
-      background ? peer.link.admit_background(work, view.now) : !is_reply || peer.link.admits_request(view.now);
+  const bool may_pass = background ? peer.link.admit_background(work, now) : !is_reply || peer.link.admits_request(now);
   if (may_pass) {
-    add_load(to, peer, work, view.now, out);
+    add_load(to, peer, work, now, out);
     return false;
   }
   const Instant deadline = send.deadline;
@@ -168,7 +166,7 @@ bool Control::account(port::SendMessage& send, const port::View& view, port::Out
     peer.busy_at = later.now;
     add_load(to, peer, work, later.now, effects);
   };
-  is_reply ? peer.link.hold_request(std::move(waiter), view.now, deadline, view.now)
+  is_reply ? peer.link.hold_request(std::move(waiter), now, deadline, now)
            : peer.link.hold_background(std::move(waiter));
   peers_changed_ = true;
   return true;
@@ -247,9 +245,7 @@ void Control::hold(Gate& gate, Waiter waiter, Instant arrived, Instant deadline,
   peers_changed_ = true;
 }
 
-bool Control::advance(std::size_t first, const port::View& view, port::Outbox& out) {
-  account(first, view, out);
-  if (idle() && !peers_changed_ && !ticking_) return false;
+bool Control::advance(const port::View& view, port::Outbox& out) {
   bool any = false;
   bool waits = false;
   for (bool again = true; std::exchange(again, false); any = any || again) {
@@ -271,7 +267,7 @@ bool Control::release(Gate& gate, const port::View& view, port::Outbox& out) {
   while (auto waiter = gate.empty() ? std::nullopt : gate.take_next(view.now)) {
     const std::size_t first = out.effects().size();
     waiter->then({}, view, out);
-    if (gate.resource() != Resource::link) account(first, view, out);
+    if (gate.resource() != Resource::link) account(first, view.peers, view.now, out);
     any = true;
   }
   return any;

@@ -46,11 +46,15 @@ class Control {
  public:
   explicit Control(NodeId self);
 
-  /// Accounts for the effects from `first` on, and begins the work that has become possible. Call it after each step.
-  /// Returns whether it has called any waiter.
-  bool advance(std::size_t first, const port::View& view, port::Outbox& out);
-  /// Returns the answer to a read that advance() has kept from the disk. The node must treat it as the disk's own.
-  std::optional<port::StorageAnswered> take_refused_read();
+  /// Accounts for the effects from `first` on. Call it after each step.
+  void account(std::size_t first, const port::Peers& peers, Instant now, port::Outbox& out);
+  /// Returns whether advance() must follow that.
+  bool may_advance() const { return !idle() || peers_changed_ || ticking_; }
+  /// Begins the work that has become possible. Returns whether it has called any waiter.
+  bool advance(const port::View& view, port::Outbox& out);
+  /// Returns the answer to a read that account() has kept from the disk. The node must treat it as the disk's own.
+  port::StorageAnswered take_refused_read();
+  bool has_refused_read() const { return !refused_reads_.empty(); }
   void on_stored(const port::StorageAnswered& stored, Instant now);
   void on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out);
   void on_message(NodeId from, const wire::FlowMark& mark, Instant now, port::Outbox& out);
@@ -120,10 +124,9 @@ class Control {
   };
 
   const Peer* find(NodeId peer) const;
-  void account(std::size_t first, const port::View& view, port::Outbox& out);
   /// These return whether they have taken the effect.
   bool account(const port::Store& store, Instant now, port::Outbox& out);
-  bool account(port::SendMessage& send, const port::View& view, port::Outbox& out);
+  bool account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out);
   void mark_loop(Instant now, port::Outbox& out);
   void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
   void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);

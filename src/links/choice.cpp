@@ -11,10 +11,13 @@ constexpr Duration own_dial_timeout = 500ms;
 
 }  // namespace
 
+bool are_simultaneous(const Candidate& fresh, const Candidate& present, Duration up_for) {
+  return fresh.dialler != present.dialler && up_for <= race;
+}
+
 bool replaces(const Candidate& fresh, const Candidate& present, Duration up_for) {
   if (fresh.generation != present.generation) return fresh.generation > present.generation;
-  if (fresh.dialler == present.dialler || up_for > race) return true;
-  return fresh.dialler < present.dialler;
+  return !are_simultaneous(fresh, present, up_for) || fresh.dialler < present.dialler;
 }
 
 bool prefers_own_dial(NodeId ours, NodeId theirs, Duration dialling_for) {

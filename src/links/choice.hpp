@@ -13,6 +13,9 @@ struct Candidate {
   NodeId dialler;
 };
 
+/// Returns whether each end has dialled one of the two, before it knew of the other.
+bool are_simultaneous(const Candidate& fresh, const Candidate& present, Duration up_for);
+
 /// Returns whether `fresh` replaces `present`. A later generation wins. Of simultaneous connections, the one dialled by
 /// the smaller id wins; otherwise the newer one, since the peer must have lost the old one.
 bool replaces(const Candidate& fresh, const Candidate& present, Duration up_for);

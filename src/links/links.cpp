@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "links/choice.hpp"
 #include "links/undelivered.hpp"
 #include "wire/codec.hpp"
 
@@ -201,19 +200,17 @@ bool Links::wants(Link& link) {
   Peer& peer = peer_of(node);
   const bool both_dial = peer.dialled != nullptr && peer.dialled != &link && !link.dialled();
   if (both_dial && prefers_own_dial(ours_.node, node, driver_.now() - peer.dialled->begun())) return false;
-  if (peer.link == nullptr || replaces_present(link, *peer.link)) return true;
+  if (peer.link == nullptr ||
+      replaces(candidate_of(link), candidate_of(*peer.link), driver_.now() - peer.link->up_since()))
+    return true;
   // A node and its clone share an id. Frames queued for an address must go to the process listening there.
   Link& reader = link.theirs().peer == peer.link->theirs().peer ? *peer.link : link;
   reader.send_frames(claim_waiting(link));
   return false;
 }
 
-bool Links::replaces_present(const Link& fresh, const Link& present) const {
-  const auto candidate = [this](const Link& link) {
-    return Candidate{.generation = link.theirs().generation,
-                     .dialler = link.dialled() ? ours_.node : link.theirs().node};
-  };
-  return replaces(candidate(fresh), candidate(present), driver_.now() - present.up_since());
+Candidate Links::candidate_of(const Link& link) const {
+  return {.generation = link.theirs().generation, .dialler = link.dialled() ? ours_.node : link.theirs().node};
 }
 
 void Links::on_up(Link& link) {
@@ -221,11 +218,19 @@ void Links::on_up(Link& link) {
   Peer& peer = peer_of(link.theirs().node);
   if (peer.dialled != nullptr) on_lost(*std::exchange(peer.dialled, nullptr), "the other end dialled too");
   rejections_.erase(link.dialled() ? link.remote() : link.theirs().peer);
-  if (peer.retiring != nullptr) peer.link = std::exchange(peer.retiring, nullptr);
+  const bool was_retiring = peer.retiring != nullptr;
+  if (was_retiring) peer.link = std::exchange(peer.retiring, nullptr);
   if (Link* old = std::exchange(peer.link, &link)) {
-    const bool restarted = old->theirs().generation != link.theirs().generation;
-    old->close();
-    if (restarted) report_disconnected(peer);
+    // What an earlier process has sent must not arrive after a later one has checked its actors. A process that was
+    // rolled back can have the generation of the earlier one.
+    const bool was_lost = !was_retiring && !link.dialled() &&
+                          !are_simultaneous(candidate_of(link), candidate_of(*old), driver_.now() - old->up_since());
+    if (was_lost || old->theirs().generation != link.theirs().generation) {
+      on_lost(*old, "the peer has connected again");
+      report_disconnected(peer);
+    } else {
+      old->close();
+    }
   }
   if (!peer.address) peer.address = link.theirs().peer;
   peer.pause = Duration::zero();
@@ -254,7 +259,9 @@ Bytes Links::claim_waiting(Link& link) {
   return waiting;
 }
 
-void Links::on_message(Link& link, wire::Message&& message) { driver_.deliver(link.theirs().node, std::move(message)); }
+void Links::on_message(Link& link, wire::Message&& message) {
+  if (lost_.empty() || !is_lost(link)) driver_.deliver(link.theirs().node, std::move(message));
+}
 
 /// Redials with version 1, keeping the queued frames.
 void Links::on_older(Link& link) {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "links/choice.hpp"
 #include "links/driver.hpp"
 #include "links/link.hpp"
 #include "links/packet_loss.hpp"
@@ -103,7 +104,7 @@ class Links final : private LinkOwner {
   /// Synthesises replies to queued messages that will never be sent.
   void fail_undelivered(NodeId to, BytesView frames);
   void fail_undelivered(NodeId to, const wire::Message& message);
-  bool replaces_present(const Link& fresh, const Link& present) const;
+  Candidate candidate_of(const Link& link) const;
   Bytes claim_waiting(Link& link);
   void report_disconnected(Peer& peer);
   bool is_lost(const Link& link) const;

@@ -104,12 +104,13 @@ void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
   rooms_->update_time(now, out);
   std::visit(EventDispatch{*rooms_, now, out}, std::move(event));
   const auto& cluster = rooms_->cluster;
-  const bool has_resumed = cluster && cluster->flow.advance(effects_before, cluster->view(now), out);
+  if (cluster) cluster->flow.account(effects_before, rooms_->membership, now, out);
+  const bool has_resumed = cluster && cluster->flow.may_advance() && cluster->flow.advance(cluster->view(now), out);
   if (routine && !has_resumed)
     rooms_->see_to_requests(effects_before, now, out);
   else
     rooms_->after_step(effects_before, now, out);
-  if (auto refusal = cluster ? cluster->flow.take_refused_read() : std::nullopt) step(*std::move(refusal), now, out);
+  if (cluster && cluster->flow.has_refused_read()) step(cluster->flow.take_refused_read(), now, out);
 }
 
 void Node::step(const AddressChanged& event, Instant now, port::Outbox& out) {

@@ -147,6 +147,21 @@ TEST_CASE_FIXTURE(Node, "a node whose dial was turned away waits for the other's
   CHECK(links.up() == 1);
 }
 
+TEST_CASE_FIXTURE(Node, "nothing that an earlier process of a peer has sent arrives after a later one has connected") {
+  Generation later{2};
+  SUBCASE("it has restarted") {}
+  SUBCASE("it was rolled back") { later = Generation{1}; }
+  const Made& earlier = connect(theirs);
+  send_hello(earlier, 6);
+  send_hello(connect(theirs), 6, later);
+  receive(earlier, wire::MergeRequest{});
+  CHECK(count<port::MessageArrived>() == 0);
+  CHECK(count<port::PeerDisconnected>() == 1);
+  pass(250ms);
+  CHECK(earlier.gone);
+  CHECK(links.up() == 1);
+}
+
 TEST_CASE_FIXTURE(Node, "a dial that is not answered is given up, told, and tried again") {
   links.introduce(NodeId{6}, theirs);
   links.send(NodeId{6}, wire::StreamPing{1});
