@@ -55,7 +55,7 @@ Result<> check_time(const Register& state, bool sets_deadline, const ClusterTime
 
 /// Fails unless the lack of a receipt proves that the write has not been applied.
 Result<> check_unapplied(const Register& state, const Job& job, const BatchContext& context) {
-  const auto& [key, promises, view, scripts] = context;
+  const auto& [key, promises, view, scripts, set_back_ms] = context;
   const Operation& operation = job.operation;
   std::uint64_t last_sequence = state.receipts.last_sequence(operation.session);
   if (!promises.retired().empty())
@@ -66,11 +66,11 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
   if (state.value && operation.if_version == state.version) return {};  // it would have changed the version
   if (!view.time.latest) return fail(ErrorCode::not_ready, unknown_time().message);
   const Receipts::List& list = operation.session != 0 ? state.receipts.sessions : state.receipts.others;
+  const auto age_of = [&](std::uint64_t date_ms) { return view.time.ago(corrected(date_ms, view.time, set_back_ms)); };
   const std::uint64_t cached_ms =
-      std::min(promises.cached_ms(), view.time.ago(forgotten_everywhere_ms(list, state.ballot.epoch)));
-  const std::uint64_t remembered_ms =
-      std::min(std::max(view.time.ago(list.forgotten_ms), cached_ms),
-               std::max(view.time.ago(state.receipts.since_ms), promises.remembered_ms()));
+      std::min(promises.cached_ms(), age_of(forgotten_everywhere_ms(list, state.ballot.epoch)));
+  const std::uint64_t remembered_ms = std::min(std::max(age_of(list.forgotten_ms), cached_ms),
+                                               std::max(age_of(state.receipts.since_ms), promises.remembered_ms()));
   if (operation.retry_age_ms.value_or(0) + (view.now - job.arrived) / 1ms < remembered_ms) return {};
   if (clocks_differ(view.time))
     return fail(ErrorCode::in_doubt, std::string("its first attempt cannot be dated while ") + clocks_differ_message);
@@ -208,7 +208,7 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext&
     ensure(state.version >= version_before, "a key's version only grows");
   }
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
-  state.receipts.date(view.time);
+  state.receipts.date(view.time, context.set_back_ms);
   if (!state.retiring) state.receipts.trim(is_steady ? now_ms : 0);
   if (!state.value) state.expires = std::min(state.receipts.last_write_ms(), now_ms) + retry_window_ms;
 }

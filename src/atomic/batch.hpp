@@ -56,6 +56,7 @@ struct BatchContext {
   const Promises& promises;
   const port::View& view;
   redis::ScriptBudget& scripts;
+  std::uint64_t set_back_ms{};  ///< see ClockGuard
 };
 
 /// Returns whether run_batch() may change the state. For a program that is a guess from its last run, or a trial run.

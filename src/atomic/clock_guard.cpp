@@ -20,6 +20,10 @@ void ClockGuard::observe(const port::View& view) {
   const Duration elapsed = view.now - last_;
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
   if (!view.time.latest || now_ms > last_ms_ + (elapsed + time_jump_min) / 1ms) steady_since_ = view.now;
+  if (steady_since_ == view.now || view.ring.members().size() > 1)
+    set_back_ms_ = 0;
+  else if (now_ms + time_jump_min / 1ms < last_ms_)
+    set_back_ms_ = last_ms_ - now_ms;
   if (elapsed > stall_min) {
     if (last_ > stall_ended_ + backlog_time) stall_began_ = last_;
     stall_ended_ = view.now;

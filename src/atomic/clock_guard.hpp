@@ -15,12 +15,15 @@ class ClockGuard {
   /// Returns whether the cluster's time has kept pace with this node's timer for a whole retry window. Only then does a
   /// receipt's date show that it is old.
   bool is_steady() const;
+  /// Returns by how much the clock of a cluster's only member was set back, if that was its last jump.
+  std::uint64_t set_back_ms() const { return set_back_ms_; }
   /// Adds the time that a write may have waited unread to its age: it may have been retried elsewhere since.
   void add_stall(wire::AtomicOperation& operation) const;
 
  private:
   Instant last_;
   std::uint64_t last_ms_{};
+  std::uint64_t set_back_ms_{};
   Instant steady_since_;
   Instant stall_began_;
   Instant stall_ended_;

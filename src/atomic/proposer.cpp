@@ -264,7 +264,7 @@ std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, R
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
   wire::AtomicAccept accept = instance.round.accept;
   accept.object = std::move(object);
-  instance.reservation.release();
+  instance.reservations = {};
   Tally& tally = instance.round.tally;
   for (const NodeId node : tally.voters()) {
     if (node == step.self || !tally.unasked(node)) continue;

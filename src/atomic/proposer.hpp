@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -78,10 +79,10 @@ class Proposer {
     wire::RequestId request{};  ///< of the present phase
     Instant since{};            ///< the start of the phase
     Instant timeout{};
-    std::uint32_t attempts{};         ///< failed rounds since the last success
-    bool needs_ballot{};              ///< the shorter ways have failed
-    bool admitted{};                  ///< the batch has passed the gates
-    flow::Reservation reservation{};  ///< from then until its proposal is sent
+    std::uint32_t attempts{};                         ///< failed rounds since the last success
+    bool needs_ballot{};                              ///< the shorter ways have failed
+    bool admitted{};                                  ///< the batch has passed the gates
+    std::array<flow::Reservation, 2> reservations{};  ///< of links and disk, from then until its proposal is sent
     Round round{};
   };
 
@@ -102,7 +103,7 @@ class Proposer {
     return job.operation.kind == Operation::Kind::get && job.operation.queue_ms != 0;
   }
   BatchContext context_of(const Instance& instance, const Step& step) {
-    return {instance.key, instance.round.promises, step.view, scripts_};
+    return {instance.key, instance.round.promises, step.view, scripts_, clock_.set_back_ms()};
   }
   /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).
   bool waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step);

@@ -56,8 +56,7 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
   flow::Gate* gate = flow->closed_gate(tally.voters(), suffice, step.view);
   if (gate == nullptr) {
     instance.admitted = true;
-    instance.reservation = flow->reserve(tally.voters(), work);
-    instance.reservation.add(flow->disk().window);
+    instance.reservations = {flow->reserve(tally.voters(), work), flow->reserve_disk(tally.voters(), work)};
     return false;
   }
   enter(instance, Phase::waiting, step);
@@ -102,7 +101,7 @@ void Proposer::finish(Instance& instance, Step& step) {
   }
   instance.attempts = 0;
   instance.needs_ballot = instance.admitted = false;
-  instance.reservation.release();
+  instance.reservations = {};
   if (hold_ms == 0) return begin(instance, step);
   enter(instance, Phase::held, step);
   instance.timeout = step.view.now + std::chrono::milliseconds(hold_ms);
@@ -110,7 +109,7 @@ void Proposer::finish(Instance& instance, Step& step) {
 
 /// Starts another round: at first at once, then after a random pause that lets a rival finish.
 void Proposer::retry(Instance& instance, Step& step) {
-  instance.reservation.release();
+  instance.reservations = {};
   if (++instance.attempts <= 2) return begin(instance, step);
   enter(instance, Phase::backoff, step);
   instance.timeout = step.view.now + 1ms * static_cast<int>(random_.below(5 * std::min(instance.attempts, 20U)));

@@ -78,11 +78,16 @@ void Receipts::merge(Receipts saved) {
   }
 }
 
-void Receipts::date(const ClusterTime& time) {
+std::uint64_t corrected(std::uint64_t date_ms, const ClusterTime& time, std::uint64_t set_back_ms) {
+  const std::uint64_t now_ms = time.latest->unix_ms;
+  return date_ms <= now_ms ? date_ms : std::min(date_ms - std::min(date_ms, set_back_ms), now_ms);
+}
+
+void Receipts::date(const ClusterTime& time, std::uint64_t set_back_ms) {
   if (!time.latest) return;
-  since_ms = std::min(since_ms, time.latest->unix_ms);
+  since_ms = corrected(since_ms, time, set_back_ms);
   for (List* list : {&sessions, &others}) {
-    list->forgotten_ms = std::min(list->forgotten_ms, time.latest->unix_ms);
+    list->forgotten_ms = corrected(list->forgotten_ms, time, set_back_ms);
     for (Receipt& receipt : list->entries) receipt.applied_ms = std::min(receipt.applied_ms, time.latest->unix_ms);
   }
 }

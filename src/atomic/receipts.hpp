@@ -63,7 +63,7 @@ struct Receipts {
   void add(Receipt receipt);
   void merge(Receipts saved);
   /// Lowers all times to the present, if that is known.
-  void date(const ClusterTime& time);
+  void date(const ClusterTime& time, std::uint64_t set_back_ms = 0);
   /// Forgets the oldest receipts of a list that is too long, and those whose window has ended by `now_ms`.
   void trim(std::uint64_t now_ms);
 
@@ -71,6 +71,10 @@ struct Receipts {
 };
 
 /// Returns the form in registers and backups.
+/// Moves a date that lies ahead back by the clock's last jump, and at least to the present. `time.latest` must be
+/// known.
+std::uint64_t corrected(std::uint64_t date_ms, const ClusterTime& time, std::uint64_t set_back_ms);
+
 Bytes encode(const Receipts& receipts);
 Receipts read_receipts(ByteReader& in);
 std::optional<Receipts> decode_receipts(BytesView bytes);

@@ -342,6 +342,18 @@ Reservation Control::reserve(std::span<const NodeId> replicas, std::uint64_t wor
   return reservation;
 }
 
+Reservation Control::reserve_disk(std::span<const NodeId> replicas, std::uint64_t work) {
+  Duration nearest = Duration::max();
+  for (const NodeId node : replicas)
+    if (find(node) != nullptr) nearest = std::min(nearest, round_trip(node));
+  const auto queue_us = static_cast<std::uint64_t>(disk_.window.time_for(disk_.window.size()) / 1us);
+  if (nearest != Duration::max() && queue_us != 0)
+    work = work * queue_us / (queue_us + static_cast<std::uint64_t>(nearest / 1us));
+  Reservation reservation(work);
+  reservation.add(disk_.window);
+  return reservation;
+}
+
 bool Control::lags(NodeId node, Instant now) const {
   const Peer* peer = find(node);
   if (peer == nullptr || planted(Bug::link_not_limited)) return false;

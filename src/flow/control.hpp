@@ -80,6 +80,9 @@ class Control {
   /// too few: `suffice` gets a bit for each of `replicas` that could take the write.
   Gate* closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view);
   Reservation reserve(std::span<const NodeId> replicas, std::uint64_t work);
+  /// Reserves the disk for a write that first needs a round trip to the replicas. The longer that takes, the less it
+  /// reserves: the disk does other work meanwhile.
+  Reservation reserve_disk(std::span<const NodeId> replicas, std::uint64_t work);
 
   /// Returns whether the peer is so far behind that writes which can do without it should leave it a hint.
   bool lags(NodeId peer, Instant now) const;

@@ -61,6 +61,16 @@ foreach name, arguments : {
   # A restore sends a value that was deleted long ago, while the key moves to an empty replica.
   'a backup shows no value that was replaced long before': ['--seed', '1798750001874', '--backups', '--data-model', '--maintenance',
     '--no-collections', '--only', 'none'],
+  # A restored node knows a name only from the member that had it before.
+  'can-stop does not take a member for its predecessor': ['--seed', '1798940001108', '--engine', 'sqlite', '--ring-changes', 'never',
+    '--maintenance', '--stop-after', '13s'],
+  # A node is rolled back while two of its writes wait in connections that lose large packets.
+  'a rolled-back node issues no dot that is still under way': ['--seed', '1798930001295', '--nodes', '3', '--data-model', '--lost-state'],
+  # The clock of a node jumps while it stores a touch.
+  'a touch waits for the time': ['--seed', '1798930000861', '--nodes', '3', '--data-model', '--lost-state', '--stop-after', '12s'],
+  # The clock of the only member jumps back by a year.
+  'an atomic retry is decided after the clock was set back': ['--seed', '1798940000138', '--ring-changes', 'never', '--data-model',
+    '--collections', '--replicas', '4', '--only', '0,1,2,3', '--stop-after', '3500ms'],
   # Each replica has missed a write of the partition seconds before the retry's first attempt.
   'a retry is decided beside a replacement and a narrow link': ['--seed', '1798750001618', '--ring-changes', 'always', '--data-model',
     '--lost-state', '--only', '2,4,7', '--stop-after', '10413ms'],
@@ -77,6 +87,8 @@ foreach name, seed : {
   'hints do not flood the link to a returning member': '1798900000072',
   # Atomic writes at ten times the capacity of disks of 0.5 MB/s.
   'atomic writes keep their goodput on very slow disks': '1798900000074',
+  # The first phase of an atomic write takes five times as long as the disk's queue.
+  'atomic writes keep their goodput on long links': '1798930001382',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
   'a slow proposer still answers after a second one has refused': '318',
 }

@@ -115,6 +115,14 @@ Result<NodeId> find_process(const Cluster& cluster, const port::NodeName& name, 
   return running ? running : find_node(name, known, is_member);
 }
 
+/// Such a member may have taken over the name of a node that is gone.
+bool has_nameless_member(const Cluster& cluster) {
+  return std::ranges::any_of(cluster.ring().members(), [&](const ring::Member& member) {
+    const wire::MemberUpdate* known = cluster.membership.find(member.id);
+    return known != nullptr && known->name.empty() && cluster.membership.reachable(member.id);
+  });
+}
+
 }  // namespace
 
 port::ClientReply judge_stop(const Cluster& cluster, const port::CanStopRequest& request, Instant now) {
@@ -122,6 +130,8 @@ port::ClientReply judge_stop(const Cluster& cluster, const port::CanStopRequest&
   for (const port::NodeName& name : request.nodes) {
     const auto node = find_process(cluster, name, now);
     if (!node) return port::Failure{node.error(), {}};
+    if (!cluster.membership.reachable(*node) && has_nameless_member(cluster))
+      return port::CanStopReply{"this node does not know the names of all members yet: ask again"};
     nodes.insert(*node);
   }
 
