@@ -28,7 +28,8 @@ Membership::Membership(Profile profile, wire::MemberUpdate self, Random random)
 
 void Membership::start(ClusterId cluster, std::vector<wire::MemberUpdate> known, Instant now, port::Outbox& out) {
   courier_.join(cluster);
-  for (const auto& member : known) view_.remember(member, out);
+  port::Outbox withheld;
+  for (const auto& member : known) view_.remember(member, connected_early_.contains(member.node) ? withheld : out);
   view_.announce_ourselves();
   prober_.start(now);
   push_pulls_.start(now);
@@ -171,9 +172,12 @@ void Membership::on_body(const Sender& sender, const wire::Datagram::Body& body,
 void Membership::on_connected(NodeId node) {
   broken_.erase(node);
   breaks_.on_connected(node);
+  if (!is_started()) connected_early_.insert(node);
 }
 
-void Membership::on_disconnected(NodeId node, Instant now) {
+void Membership::on_disconnected(NodeId node, Instant now, port::Outbox& out) {
+  if (const auto* known = connected_early_.erase(node) != 0 ? view_.members().find(node) : nullptr)
+    out.add(port::Introduce{node, known->peer});
   broken_.insert(node);
   breaks_.on_disconnected(node, now);
 }

@@ -55,7 +55,7 @@ class Membership final : public port::Peers {
   void on_timer(std::uint64_t number, Instant now, port::Outbox& out);
   /// A broken connection makes its member unreachable until it is back; we keep knocking.
   void on_connected(NodeId node);
-  void on_disconnected(NodeId node, Instant now);
+  void on_disconnected(NodeId node, Instant now, port::Outbox& out);
   /// The configured seeds, as they resolve now: those nobody lives at are tried at once, and for ever.
   void on_seeds(std::vector<Address> seeds, Instant now, port::Outbox& out);
 
@@ -141,6 +141,8 @@ class Membership final : public port::Peers {
   Instant last_gossip_{};
   Instant next_question_{};
   std::set<NodeId> broken_;
+  /// Connected since before start(). They may have moved, so their stored addresses must not replace those connections.
+  std::set<NodeId> connected_early_;
   FlapDetector breaks_;
   EpochHeard highest_epoch_;
   wire::Version required_{wire::oldest_version};

@@ -183,7 +183,7 @@ void EventDispatch::operator()(port::PeerConnected&& event) {
 }
 
 void EventDispatch::operator()(port::PeerDisconnected&& event) {
-  rooms.membership.on_disconnected(event.node, now);
+  rooms.membership.on_disconnected(event.node, now, out);
   if (rooms.cluster) rooms.cluster->on_peer_lost(event.node, now, out);
 }
 

@@ -6,10 +6,8 @@ scenarios = executable('scenarios',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
   dependencies: [sim, optimised_test_main])
-test('scenarios', scenarios, args: '--test-case-exclude=known fault*', suite: ['scenarios', 'deep'], timeout: 1800,
+test('scenarios', scenarios, suite: ['scenarios', 'deep'], timeout: 1800,
   priority: 2)  # the longest begins first
-test('a cluster serves at new addresses while its nodes dial each other', scenarios, args: '--test-case=known fault*',
-  suite: ['scenarios', 'deep', 'known_fault'])
 
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.
 # `mutants` prints how each planted bug was caught: by which seed, or by a history of its own.
@@ -77,10 +75,6 @@ foreach name, arguments : {
 }
   test(name, kvsim, args: arguments, suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
-
-# Four seconds after a node's copy has gone, and under packet loss, a member still has the copy's address for that node.
-test('a node is reached soon after its copy has gone', kvsim, args: ['--seed', '174', '--data-model'],
-  suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
 
 foreach name, seed : {
   # A member returns, and its hints go out before the others have polled which protocol it speaks.

@@ -55,18 +55,17 @@ static void come_back_at_new_addresses(std::uint64_t seed) {
   }
   REQUIRE(scene.all_well(15s));
   for (HostIndex host = 0; host < 3; ++host) {
-    CHECK(scene.get(host, 0, Op::Strength::all).values.contains(put));
+    const Op& read = scene.get(host, 0, Op::Strength::all);
+    CHECK_MESSAGE(read.values.contains(put), read.words);
     CHECK(scene.world.host(host).noticed(port::NoticeKind::recovering) == 0);
   }
 }
 
 TEST_CASE("a whole cluster that comes back at new addresses serves as soon as its nodes find each other") {
-  come_back_at_new_addresses(30);
-}
-
-// Two nodes dial each other as they learn their addresses, and one closes the connection that carries a read.
-TEST_CASE("known fault: a cluster serves at new addresses while its nodes dial each other") {
-  come_back_at_new_addresses(29);
+  for (std::uint64_t seed = 20; seed < 40; ++seed) {
+    CAPTURE(seed);
+    come_back_at_new_addresses(seed);
+  }
 }
 
 TEST_CASE("a node of a cluster that starts again says that it is ready once it reaches a majority") {

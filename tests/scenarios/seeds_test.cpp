@@ -30,7 +30,6 @@ TEST_CASE("clusters of every size keep their promises under whatever 200 seeds b
   Coverage coverage;
   std::size_t restored = 0, resyncs = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    if (seed == 174) continue;  // a known fault: see meson.build
     const TrialResult result = run_trial({.seed = seed, .data_model = seed % 2 == 0});
     coverage.add(result.coverage);
     restored += result.restored;

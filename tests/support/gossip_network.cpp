@@ -147,7 +147,7 @@ void GossipNetwork::handle(const Due& due) {
   } else if (const auto& link = std::get<LinkDue>(due.what); link.up) {
     process.room->on_connected(link.peer);
   } else {
-    process.room->on_disconnected(link.peer, now_);
+    process.room->on_disconnected(link.peer, now_, out);
   }
   drain(due.node, out);
 }

@@ -70,10 +70,12 @@ TEST_CASE_FIXTURE(BurstWorld, "a retry is in doubt at replicas that were not han
 }
 
 TEST_CASE_FIXTURE(BurstWorld, "offloaded receipts move with their key") {
-  set_replicas({a, b, c}, {d, c});
-  for (const NodeId node : {a, b, c, d}) announce_ring(node);
+  set_replicas({a, b, c}, {d, b, c});
+  host(a).reaches = {a, b, c, d};
+  announce_ring(a);
   pull(a, d);
-  set_replicas({d, c});
+  set_replicas({d, b, c});
+  announce_ring(d);
   CHECK(propose(d, c, in_session(10, 2)).value().value == "1");
   CHECK(ask(d).value().value == "204");
 }

@@ -236,7 +236,7 @@ TEST_CASE("a broken connection makes a live member unreachable until it is back,
   member.forget();
   const NodeId peer = LoneMember::peer(0);
   CHECK(member.room.reachable(peer));
-  member.room.on_disconnected(peer, member.now);
+  member.room.on_disconnected(peer, member.now, member.out);
   CHECK_FALSE(member.room.reachable(peer));
   // Its datagrams are answered, so no probe tries the stream.
   member.run_answered_for(1100ms);
@@ -244,14 +244,14 @@ TEST_CASE("a broken connection makes a live member unreachable until it is back,
   CHECK(std::any_of(knocks.begin(), knocks.end(), [&](const auto& knock) { return knock.first == peer; }));
   member.room.on_connected(peer);
   CHECK(member.room.reachable(peer));
-  member.room.on_disconnected(peer, member.now);
+  member.room.on_disconnected(peer, member.now, member.out);
   member.say_by_stream(peer, wire::StreamPing{1});
   CHECK(member.room.reachable(peer));
 }
 
 TEST_CASE("a later boot of a member is not held to the connection of the earlier") {
   LoneMember member(2);
-  member.room.on_disconnected(LoneMember::peer(0), member.now);
+  member.room.on_disconnected(LoneMember::peer(0), member.now, member.out);
   auto rebooted = LoneMember::statement(LoneMember::peer(0));
   rebooted.generation = Generation{2};
   member.say(LoneMember::peer(1), wire::Gossip{}, {rebooted});
@@ -261,7 +261,7 @@ TEST_CASE("a later boot of a member is not held to the connection of the earlier
 TEST_CASE("a member that only others can reach stays out of reach when they tell that it lives") {
   LoneMember member(3);
   const NodeId cut_off = LoneMember::peer(0);
-  member.room.on_disconnected(cut_off, member.now);
+  member.room.on_disconnected(cut_off, member.now, member.out);
   member.run_for(60s);
   REQUIRE(member.view_of(cut_off).state == MemberState::dead);
   member.say(LoneMember::peer(1), wire::Gossip{}, {LoneMember::statement(cut_off, MemberState::alive, 1)});
