@@ -62,8 +62,7 @@ void Acceptor::begin(Work work, Step& step) {
     return reply(work, Error{ErrorCode::stale_ring, "the replicas of the key have changed; try again"}, 0, step);
   if (auto may = sync_.may_vote(partition, step.view); !may) return reply(work, may.error(), 0, step);
   const bool hangs = !stored_.empty() && step.view.now >= stored_.begin()->second.submitted + disk_hang;
-  if (hangs && std::holds_alternative<wire::AtomicPrepare>(work.request))
-    return reply(work, Error{ErrorCode::not_ready, "the disk of a replica of the key does not answer"}, 0, step);
+  if (hangs && std::holds_alternative<wire::AtomicPrepare>(work.request)) return reply(work, disk_hangs(), 0, step);
   const std::uint64_t round = round_of(work.request);
   ceiling_.observe(round, step);
   if (round > ceiling_.durable()) return above_ceiling_.push_back(std::move(work));

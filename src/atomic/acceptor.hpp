@@ -13,6 +13,8 @@
 
 namespace starling::atomic {
 
+inline Error disk_hangs() { return {ErrorCode::not_ready, "the disk of a replica of the key does not answer"}; }
+
 /// The Paxos acceptor of all keys on this node. Accepted proposals are siblings in ordinary rows. Promises are in
 /// memory, below the ceiling. Proposals that repair or transfer bring are never votes.
 ///

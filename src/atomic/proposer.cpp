@@ -71,7 +71,7 @@ void Proposer::begin(Instance& instance, Step& step) {
   if (auto admitted =
           reads && step.view.flow != nullptr ? step.view.flow->admit_read(step.view.now, step.out) : Result<>();
       !admitted) {
-    reject(batch, admitted.error(), step, [](const Job&) { return true; });
+    shed(instance, admitted.error(), step);
     return finish(instance, step);
   }
   const bool moving = step.view.ring.moving(step.partition_of(instance.key));

@@ -115,6 +115,8 @@ class Proposer {
   /// Returns the receipts that the proposal's accepts carry, and drops those from it that the acceptors have.
   std::vector<wire::AtomicReceipt> hand_over(const Instance& instance, Register& state, const Step& step);
   void send_accepts(Instance& instance, Bytes object, Step& step);
+  /// Refuses the batch. Routers take it to another proposer if the cause is no overload, but a disk that hangs.
+  void shed(Instance& instance, const Error& overload, Step& step);
   /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
   void reject(Batch& jobs, const Error& error, Step& step, const Selection& selected);
   void answer(Job& job, Step& step);

@@ -65,13 +65,18 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
     run_later(view, out, [&](Step& later) {
       Instance* waiting = find(request);
       if (waiting == nullptr) return;
-      if (!turn) reject(waiting->batch, turn.error(), later, [](const Job&) { return true; });
+      if (!turn) shed(*waiting, turn.error(), later);
       if (!waits_at_gate(*waiting, value_bytes, later)) begin(*waiting, later);
     });
   };
   const Job& first = instance.batch.front();
   flow->hold(*gate, {work, then}, first.arrived, first.deadline, step.view.now);
   return true;
+}
+
+void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
+  const bool hangs = step.view.flow->disk().window.is_stalled(step.view.now);
+  reject(instance.batch, hangs ? disk_hangs() : overload, step, [](const Job&) { return true; });
 }
 
 void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selection& selected) {

@@ -68,10 +68,14 @@ void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint6
 
 bool mark_replaced(Object& filled, std::uint64_t request) {
   if (!has_retry_record(filled, request) || planted(Bug::stranded_attempt_kept)) return false;
-  // The retry of a touch can find the values expired by an earlier touch, which its stranded attempt has replaced.
-  // Only that attempt then keeps them from living on.
-  const auto is_needed = [&](const Sibling& old) { return is_attempt_of(old, request) && limits_a_value(filled, old); };
-  if (has_found_nothing(filled, request) && std::ranges::any_of(filled.siblings, is_needed)) return false;
+  // The attempts of a touch can find different values, so one may be obsolete while another still sets a deadline.
+  // If the retry has found the values expired, its stranded attempt stays only to keep them from living on.
+  const bool found_nothing = has_found_nothing(filled, request);
+  const auto is_needed = [&](const Sibling& old) {
+    return is_attempt_of(old, request) &&
+           (found_nothing ? limits_a_value(filled, old) : alone_touches_a_value(filled, old));
+  };
+  if (std::ranges::any_of(filled.siblings, is_needed)) return false;
   bool changed = std::erase_if(filled.siblings, [&](const Sibling& old) { return is_attempt_of(old, request); }) > 0;
   for (Sibling& sibling : filled.siblings) {
     if (!is_record_of(sibling, request)) continue;

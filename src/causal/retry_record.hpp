@@ -40,8 +40,8 @@ bool has_attempt(const Object& object, std::uint64_t request);
 
 /// Adds a record under a new dot. It is marked if the object has no attempt of the request.
 void add_retry_record(Object& filled, Dot dot, std::uint64_t request, std::uint64_t hlc, bool found_nothing = false);
-/// Marks the request's records and drops its attempts. Does nothing without a record, or if that would revive an
-/// expired value. Returns whether anything changed.
+/// Marks the request's records and drops its attempts. Does nothing without a record, or if a value would lose its
+/// deadline. Returns whether anything changed.
 bool mark_replaced(Object& filled, std::uint64_t request);
 
 /// Carries the records of the inputs of a join or a put over to its result.

@@ -155,6 +155,13 @@ bool limits_a_value(const Object& object, const Sibling& touch) {
   });
 }
 
+bool alone_touches_a_value(const Object& object, const Sibling& touch) {
+  return std::ranges::any_of(object.siblings, [&](const Sibling& value) {
+    const auto is_rival = [&](const Sibling& one) { return one.request != touch.request && touches(one, value.dot); };
+    return is_value(value) && touches(touch, value.dot) && std::ranges::none_of(object.siblings, is_rival);
+  });
+}
+
 void remove_obsolete_touches(Object& filled, Dot newest) {
   const Sibling* written = filled.find(newest);
   const auto needs_old_touch = [&](Dot target) {

@@ -98,6 +98,12 @@ std::string Node::older_member(wire::Version version) const {
 }
 
 void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
+  react(std::move(event), now, out);
+  while (rooms_->cluster && rooms_->cluster->flow.has_refused_read())
+    react(rooms_->cluster->flow.take_refused_read(), now, out);
+}
+
+void Node::react(port::Event&& event, Instant now, port::Outbox& out) {
   if (rooms_->life == Rooms::Life::halted) return;
   const std::size_t effects_before = out.effects().size();
   const bool routine = rooms_->life == Rooms::Life::ready && is_routine(event);
@@ -110,7 +116,6 @@ void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
     rooms_->see_to_requests(effects_before, now, out);
   else
     rooms_->after_step(effects_before, now, out);
-  if (cluster && cluster->flow.has_refused_read()) step(cluster->flow.take_refused_read(), now, out);
 }
 
 void Node::step(const AddressChanged& event, Instant now, port::Outbox& out) {

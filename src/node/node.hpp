@@ -73,6 +73,8 @@ class Node {
   std::string older_member(wire::Version version) const;
 
  private:
+  void react(port::Event&& event, Instant now, port::Outbox& out);
+
   std::unique_ptr<Rooms> rooms_;
 };
 

@@ -83,6 +83,8 @@ foreach name, seed : {
   'atomic writes keep their goodput on very slow disks': '1798900000074',
   # The first phase of an atomic write takes five times as long as the disk's queue.
   'atomic writes keep their goodput on long links': '1798930001382',
+  # A write reaches a proposer whose disk has just begun to hang.
+  'a proposer with a hanging disk passes a write on': '1798961001917',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
   'a slow proposer still answers after a second one has refused': '318',
 }

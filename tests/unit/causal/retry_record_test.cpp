@@ -4,6 +4,7 @@
 
 #include "base/request_name.hpp"
 #include "causal/partition_state.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::causal {
 namespace {
@@ -40,6 +41,23 @@ TEST_CASE("both attempts of a write stay until one is replaced") {
 TEST_CASE("an attempt that has replaced everything else is not dropped") {
   const Object last = with_value({}, {ActorId{1}, 1}, retried_id, after_retry().context);
   CHECK(live_dots(join(after_retry(), last)) == std::vector<Dot>{{ActorId{1}, 1}});
+}
+
+TEST_CASE("a touch keeps its deadline when its other attempt goes with a replaced value") {
+  const auto touched = [](Object object, Dot dot) {
+    Sibling touch{
+        .dot = dot, .flags = touch_flag, .request = retried_id, .value = touch_targets(object, 0), .expires = 5000};
+    object = put(std::move(object), {}, std::move(touch));
+    add_retry_record(object, {dot.actor, dot.n + 1}, retried_id, 0);
+    return object;
+  };
+  const Object old = with_value({}, {ActorId{3}, 1}, 0);
+  const Object first = touched(old, {ActorId{1}, 1});
+  Object both = join(first, touched(with_value(old, {ActorId{3}, 2}, 0, old.context), {ActorId{2}, 1}));
+  remove_obsolete_touches(both);
+  const auto shown = visible(join(first, both), 0, false);
+  REQUIRE(shown.size() == 1);
+  CHECK(shown[0].deadline == 5000);
 }
 
 TEST_CASE("a replica takes a retry record that a context has covered, but not one that it has reaped") {
