@@ -1,6 +1,7 @@
 #include "membership/membership.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "membership/precedence.hpp"
 #include "membership/rumours.hpp"
@@ -28,8 +29,14 @@ Membership::Membership(Profile profile, wire::MemberUpdate self, Random random)
 
 void Membership::start(ClusterId cluster, std::vector<wire::MemberUpdate> known, Instant now, port::Outbox& out) {
   courier_.join(cluster);
+  const auto connected = std::exchange(connected_early_, {});
   port::Outbox withheld;
-  for (const auto& member : known) view_.remember(member, connected_early_.contains(member.node) ? withheld : out);
+  for (const auto& member : known) {
+    const auto early = connected.find(member.node);
+    const bool has_moved = early != connected.end() && early->second != member.peer;
+    if (has_moved) connected_early_.insert(*early);
+    view_.remember(member, has_moved ? withheld : out);
+  }
   view_.announce_ourselves();
   prober_.start(now);
   push_pulls_.start(now);
@@ -169,10 +176,10 @@ void Membership::on_body(const Sender& sender, const wire::Datagram::Body& body,
   }
 }
 
-void Membership::on_connected(NodeId node) {
+void Membership::on_connected(NodeId node, const Address& address) {
   broken_.erase(node);
   breaks_.on_connected(node);
-  if (!is_started()) connected_early_.insert(node);
+  if (!is_started()) connected_early_[node] = address;
 }
 
 void Membership::on_disconnected(NodeId node, Instant now, port::Outbox& out) {

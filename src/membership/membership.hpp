@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -54,7 +55,8 @@ class Membership final : public port::Peers {
   void on_message(NodeId from, const wire::PushPull& state, Instant now, port::Outbox& out);
   void on_timer(std::uint64_t number, Instant now, port::Outbox& out);
   /// A broken connection makes its member unreachable until it is back; we keep knocking.
-  void on_connected(NodeId node);
+  /// `address`: where the node says that it listens.
+  void on_connected(NodeId node, const Address& address = {});
   void on_disconnected(NodeId node, Instant now, port::Outbox& out);
   /// The configured seeds, as they resolve now: those nobody lives at are tried at once, and for ever.
   void on_seeds(std::vector<Address> seeds, Instant now, port::Outbox& out);
@@ -141,8 +143,9 @@ class Membership final : public port::Peers {
   Instant last_gossip_{};
   Instant next_question_{};
   std::set<NodeId> broken_;
-  /// Connected since before start(). They may have moved, so their stored addresses must not replace those connections.
-  std::set<NodeId> connected_early_;
+  /// Nodes that have connected before start(), and from then on only those at another address than the stored one. That
+  /// is introduced once their connection is lost, since it would end it.
+  std::map<NodeId, Address> connected_early_;
   FlapDetector breaks_;
   EpochHeard highest_epoch_;
   wire::Version required_{wire::oldest_version};

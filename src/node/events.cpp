@@ -178,7 +178,7 @@ void EventDispatch::begin(port::ClientAsked&& event) const {
 }
 
 void EventDispatch::operator()(port::PeerConnected&& event) {
-  rooms.membership.on_connected(event.node);
+  rooms.membership.on_connected(event.node, event.address);
   if (rooms.cluster) rooms.cluster->on_connected(event.node, now, out);
 }
 
