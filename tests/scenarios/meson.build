@@ -90,3 +90,12 @@ foreach name, seed : {
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
+
+foreach name, arguments : {
+  # A node stops by itself after its change was aborted. A later ring has it as a member while it finishes its requests.
+  'a node that is stopping does not become a member': ['--seed', '1798980000090', '--nodes', '3', '--data-model', '--lost-state'],
+  # Atomic writes at ten times the capacity of the disks get 47 % of it, with round trips of 294 ms.
+  'atomic writes keep half their goodput on the longest links': ['--seed', '1798981000542', '--pressure'],
+}
+  test(name, kvsim, args: arguments, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+endforeach
