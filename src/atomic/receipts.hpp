@@ -70,11 +70,11 @@ struct Receipts {
   friend bool operator==(const Receipts&, const Receipts&) = default;
 };
 
-/// Returns the form in registers and backups.
-/// Moves a date that lies ahead back by the clock's last jump, and at least to the present. `time.latest` must be
-/// known.
+/// Returns a date of the past unchanged. Moves one in the future back by `set_back_ms`, and at least to the present.
+/// `time.latest` must be known.
 std::uint64_t corrected(std::uint64_t date_ms, const ClusterTime& time, std::uint64_t set_back_ms);
 
+/// Returns the form in registers and backups.
 Bytes encode(const Receipts& receipts);
 Receipts read_receipts(ByteReader& in);
 std::optional<Receipts> decode_receipts(BytesView bytes);

@@ -143,8 +143,8 @@ class Membership final : public port::Peers {
   Instant last_gossip_{};
   Instant next_question_{};
   std::set<NodeId> broken_;
-  /// Nodes that have connected before start(), and from then on only those at another address than the stored one. That
-  /// is introduced once their connection is lost, since it would end it.
+  /// The addresses of the nodes that connected before start(), which keeps only those that have moved. Introducing
+  /// such a node's stored address would end its connection, so that waits until the connection is lost.
   std::map<NodeId, Address> connected_early_;
   FlapDetector breaks_;
   EpochHeard highest_epoch_;
