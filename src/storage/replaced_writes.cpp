@@ -35,6 +35,10 @@ bool ReplacedWrites::settle(causal::Object& result) {
   for (const Candidate& candidate : candidates_) {
     const bool may_drop = candidate.droppable || !causal::has_attempt(result, candidate.request);
     if (!candidate.spilled && (!may_drop || replaced_.find(candidate.write) == 0)) continue;
+    // As in mark_replaced(): the touch may have replaced the one that ended a value's life.
+    if (const causal::Sibling* attempt = candidate.spilled ? result.find(candidate.dot) : nullptr;
+        attempt != nullptr && causal::is_touch(*attempt) && causal::limits_a_value(result, *attempt))
+      continue;
     changed |= causal::mark_replaced(result, candidate.request);
     changed |= std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; }) > 0;
   }
