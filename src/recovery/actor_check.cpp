@@ -17,6 +17,8 @@ constexpr Duration confirm_again = 500ms;
 }  // namespace
 
 void ActorCheck::start(Instant now, port::Outbox& out) {
+  if (stage_ == Stage::done) doubted_.clear();  // by the check of an earlier membership
+  waiting_.clear();
   stage_ = Stage::listing;
   deadline_ = now + patience_;
   store(out);
@@ -107,9 +109,11 @@ void ActorCheck::on_reply(NodeId from, const wire::ActorCheckReply& reply, const
   if (stage_ != Stage::asking || reply.error) return;  // an error: asked again until the time is up
   auto neighbour = waiting_.find(from);
   if (neighbour == waiting_.end() || reply.request != question_) return;
-  for (const auto& claim : neighbour->second.claims)
-    if (std::ranges::find(reply.ahead, claim.partition) != reply.ahead.end()) doubted_.insert(claim.partition);
-  rolled_back_ |= !doubted_.empty();
+  for (const auto& claim : neighbour->second.claims) {
+    if (std::ranges::find(reply.ahead, claim.partition) == reply.ahead.end()) continue;
+    doubted_.insert(claim.partition);
+    rolled_back_ = true;
+  }
   waiting_.erase(neighbour);
   if (waiting_.empty()) conclude(out);
 }

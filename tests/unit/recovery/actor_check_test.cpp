@@ -106,6 +106,17 @@ TEST_CASE_FIXTURE(Starting, "what nobody confirmed in time is in doubt, and the 
   CHECK(doubted() == std::vector{PartitionId{0}, PartitionId{1}});
 }
 
+TEST_CASE_FIXTURE(Starting, "a node that joins again does not take the timeout of its first check for a rollback") {
+  while (doubted().empty()) wait();
+  SUBCASE("the doubt is stored") { answer(stored); }
+  SUBCASE("the doubt is not stored yet") {}
+  check.start(now, out);
+  list_actors();
+  reply(second, {});
+  reply(third, {});
+  CHECK_FALSE(check.rolled_back());
+}
+
 TEST_CASE_FIXTURE(Starting, "a neighbour is asked as soon as its connection is there") {
   const std::size_t before = asked(third);
   check.on_connected(third, out);
