@@ -3,6 +3,7 @@
 
 #include "changing.hpp"
 #include "sim/rings.hpp"
+#include "topology/intent.hpp"
 
 namespace starling::sim {
 namespace {
@@ -492,6 +493,20 @@ TEST_CASE("a repeated leave says that the node is no member, and does not advise
   REQUIRE(site.world.run_until([&] { return !site.world.host(3).up(); }, 10min));
   site.world.run_for(10s);
   CHECK(site.refusal_of(leave).contains("not a member"));
+}
+
+TEST_CASE("a former member that is stopping does not adopt a ring that adds it again") {
+  Site site(4);
+  Host& leaver = site.world.host(3);
+  site.order(0, Kind::leave, {3});
+  REQUIRE(site.world.run_until([&] { return leaver.noticed(port::NoticeKind::leaving) > 0; }, 10min));
+  REQUIRE(leaver.up());
+  const ring::Member joiner{.id = leaver.id(), .weight = 1, .standing = ring::Standing::joining};
+  const ring::Ring next = topology::begin(ring_at(site.world, 0).value(), {.come = {joiner}}, {}).value();
+  const std::uint64_t adopted = leaver.noticed(port::NoticeKind::ring_adopted);
+  leaver.receive(port::MessageArrived{site.world.host(0).id(), wire::RingIs{encode(next)}});
+  site.world.run_for(10s);
+  CHECK(leaver.noticed(port::NoticeKind::ring_adopted) == adopted);
 }
 
 TEST_CASE("replicas: members, levels, health and the upgrade must allow the count") {
