@@ -225,7 +225,10 @@ Result<> mark_clean_stop(Engine& engine, const KeptTrees& trees) {
   };
   auto marked = mark(trees);
   // A full disk may have no room for the trees: then they are built anew.
-  return marked || marked.error().code != ErrorCode::disk_full ? marked : mark({});
+  if (!marked && marked.error().code == ErrorCode::disk_full) marked = mark({});
+  // This takes the reserve back. The next start needs it if other programs keep the disk full meanwhile.
+  if (marked) (void)engine.look_for_room();
+  return marked;
 }
 
 }  // namespace starling::storage

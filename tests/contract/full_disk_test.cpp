@@ -123,6 +123,18 @@ TEST_CASE("a node starts on a full disk although another program takes all space
   }
 }
 
+TEST_CASE("a node that stops on a full disk keeps its reserve for the next start") {
+  Full disk(100'000);
+  disk.fill(900);
+  for (int life = 0; life < 3; ++life) {
+    REQUIRE(mark_clean_stop(disk.machine.engine()));
+    disk.machine.close();
+    disk.machine.mount().capacity = disk.machine.mount().files().bytes();
+    REQUIRE(disk.machine.open());
+    REQUIRE(disk.machine.boot());
+  }
+}
+
 TEST_CASE("a node starts and keeps its records after tombstones have filled the reserve") {
   Full disk(100'000);
   std::uint64_t absent = disk.fill(900);
