@@ -114,6 +114,7 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
   if (auto added = round.promises.add(promise, round.tally.bit(from)); !added)
     return on_refusal(*instance, from, added.error(), 0, step);
   round.tally.vote(from, true);
+  if (from == step.self) round.own_read = step.view.now - instance->since;
   round.awaits_all |= promise.after_crash;
   const bool may_write =
       std::ranges::any_of(instance->batch, is_write, &Job::operation) || only_prepares(instance->batch);

@@ -67,6 +67,7 @@ class Proposer {
     wire::AtomicAccept accept{};  ///< is sent once this node has stored the proposal
     causal::Dot dot{};
     std::optional<Error> refusal{};
+    Duration own_read{};  ///< how long this node's promise took
     bool outbid{};
     bool awaits_all{};  ///< a promise has come from a replica that may lack votes
   };
@@ -107,8 +108,8 @@ class Proposer {
   }
   /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).
   bool waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step);
-  /// Returns whether all missing votes wait on congested links, where another round would queue behind this one.
-  static bool waits_for_links(const Round& round, const Step& step);
+  /// Returns whether all missing votes are those of congested replicas, where another round would queue behind this.
+  static bool waits_for_backlog(const Round& round, const Step& step);
   bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
   void enter(Instance& instance, Phase phase, Step& step);
   void send_prepares(Instance& instance, bool to_all, Step& step);

@@ -8,8 +8,13 @@ namespace starling::atomic {
 
 namespace {
 
-constexpr Duration hedge_delay = 10ms;
 constexpr std::size_t hot_queue_min = 256;
+/// The time that a congested replica gets after its backlog was last seen.
+constexpr Duration backlog_timeout = 300ms;
+
+/// Returns when in the first phase the remaining replicas are asked too. The others read after this node, and their
+/// disks are probably as busy: an earlier hedge would add half to their load.
+Duration hedge_delay(Duration own_read) { return 10ms + std::min<Duration>(4 * own_read, 500ms); }
 
 }  // namespace
 
@@ -140,11 +145,11 @@ void Proposer::on_peer_lost(NodeId peer, Step& step) {
   }
 }
 
-bool Proposer::waits_for_links(const Round& round, const Step& step) {
+bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
   const Tally& tally = round.tally;
-  return step.view.flow != nullptr && !round.sweep && !tally.won() &&
+  return step.view.flow != nullptr && !round.sweep && !round.outbid && !tally.won() &&
          std::ranges::all_of(tally.voters(), [&](NodeId node) {
-           return tally.agreed(node) || (tally.awaits(node) && step.view.flow->is_congested(node, step.view.now));
+           return tally.agreed(node) || !step.reachable(node) || step.view.flow->is_congested(node, step.view.now);
          });
 }
 
@@ -165,13 +170,14 @@ void Proposer::poll(Step& step) {
       if (now >= instance.timeout) begin(instance, step);
     } else if (instance.phase == Phase::prepared) {
       if (now >= instance.timeout) finish(instance, step);
-    } else if ((now >= instance.timeout && !waits_for_links(instance.round, step)) ||
-               instance.round.ballot.epoch != step.version_of(instance.key)) {
+    } else if (now >= instance.timeout && !instance.batch.empty() && waits_for_backlog(instance.round, step)) {
+      instance.timeout = now + backlog_timeout;
+    } else if (now >= instance.timeout || instance.round.ballot.epoch != step.version_of(instance.key)) {
       retry(instance, step);
     } else if (instance.phase == Phase::prepare && now >= instance.since + short_timeout &&
                std::exchange(instance.round.awaits_all, false)) {
       advance(instance, step);
-    } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay) {
+    } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay(instance.round.own_read)) {
       for (const NodeId node : tally.voters())
         if (node != step.self && tally.awaits(node) && !tally.awaits(slow_peer_)) slow_peer_ = node;
       send_prepares(instance, true, step);

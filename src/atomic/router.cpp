@@ -219,7 +219,9 @@ void Router::poll(Step& step) {
   const auto should_move = [&](const Route& route) {
     const Operation& operation = route.request.operation;
     if (now < route.since + failover_delay || !route.proposer || !route.tried.empty()) return false;
-    if (is_write(operation) && !seems_down(route.proposer, step.view)) return false;
+    const Duration round_trip = step.view.flow != nullptr ? step.view.flow->round_trip(route.proposer) : Duration();
+    const bool is_late_read = !is_write(operation) && now >= route.since + failover_delay + 2 * round_trip;
+    if (!is_late_read && !seems_down(route.proposer, step.view)) return false;
     return now < route.deadline && choose_proposer(route.request.key, {route.proposer}, step);
   };
   for (const auto& [request, route] : routes_)

@@ -347,8 +347,9 @@ Reservation Control::reserve_disk(std::span<const NodeId> replicas, std::uint64_
   for (const NodeId node : replicas)
     if (find(node) != nullptr) nearest = std::min(nearest, round_trip(node));
   const auto queue_us = static_cast<std::uint64_t>(disk_.window.time_for(disk_.window.size()) / 1us);
+  // Twice its share, because the other replicas' proposals come to this disk too.
   if (nearest != Duration::max() && queue_us != 0)
-    work = work * queue_us / (queue_us + static_cast<std::uint64_t>(nearest / 1us));
+    work = std::min(work, 2 * work * queue_us / (queue_us + static_cast<std::uint64_t>(nearest / 1us)));
   Reservation reservation(work);
   reservation.add(disk_.window);
   return reservation;
@@ -369,7 +370,7 @@ bool Control::hangs(NodeId node, Instant now) const {
 
 bool Control::is_congested(NodeId node, Instant now) const {
   const Peer* peer = find(node);
-  return peer != nullptr && !peer->marks.empty() && now >= peer->marks.front().second + lag_max;
+  return peer != nullptr && peer->replica.window.backlog_age(now) >= lag_max;
 }
 
 void Control::probe(NodeId node, Instant now, port::Outbox& out) {

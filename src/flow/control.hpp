@@ -88,7 +88,8 @@ class Control {
   bool lags(NodeId peer, Instant now) const;
   /// Returns whether the peer, or its disk, has left a mark unanswered for long.
   bool hangs(NodeId peer, Instant now) const;
-  /// Returns whether the link still holds messages of a while ago, so that a repeated one would only queue behind them.
+  /// Returns whether messages of a while ago still wait for the link or for the peer's disk, so that a repeated one
+  /// would only queue behind them.
   bool is_congested(NodeId peer, Instant now) const;
   /// Sends a mark unless one is under way, so that hangs() can tell soon.
   void probe(NodeId peer, Instant now, port::Outbox& out);

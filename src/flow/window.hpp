@@ -62,6 +62,8 @@ class Window {
   /// Returns how long the resource needs for so much work, or zero while its rate is unknown.
   Duration time_for(std::uint64_t work) const;
   bool has_mark() const { return !marks_.empty(); }
+  /// Returns for how long the oldest outstanding mark has waited, or zero.
+  Duration backlog_age(Instant now) const { return marks_.empty() ? Duration() : now - marks_.front().at; }
   /// Returns when the last mark was set.
   Instant marked_at() const { return marked_at_; }
   /// Returns whether the oldest mark is long overdue, with no progress meanwhile.
