@@ -58,7 +58,7 @@ kvsim = executable('kvsim',
   'kvsim/progress.cpp', 'kvsim/report.cpp', 'kvsim/scale.cpp', 'kvsim/seeds.cpp', 'kvsim/smallest.cpp', 'kvsim/totals.cpp',
   implicit_include_directories: false,
   link_with: version,
-  dependencies: [tools_include, sim, cli11, fmt, nlohmann_json, threads])
+  dependencies: [tools_include, sim, cli11, fmt, jemalloc, nlohmann_json, threads])
 
 kvcheck = executable('kvcheck',
   'kvcheck/judgement.cpp', 'kvcheck/main.cpp', 'kvcheck/query_record.cpp', 'kvcheck/recording.cpp', 'kvcheck/service.cpp',

@@ -12,6 +12,22 @@
 
 namespace starling::sim {
 
+namespace {
+
+Bytes original_value(const storage::Put& put) {
+  return causal::is_compressed(put.sibling) ? decompress(put.sibling.value).value_or("") : put.sibling.value;
+}
+
+}  // namespace
+
+void Ledger::annotate(History& history) const {
+  for (const auto& [key, value] : reissued_)
+    if (const auto put = history.writer_of(number_of(key).value_or(0), value)) history.ops[*put].reissued = true;
+  for (const auto& [key, value] : retried_)
+    if (const auto put = history.writer_of(number_of(key).value_or(0), value))
+      history.ops[*put].hedged |= !history.ops[*put].may_be_twice();
+}
+
 void Ledger::on_committed(const storage::Command& command, const Result<storage::Answer>& answer) {
   if (const auto* remove = std::get_if<storage::RemoveExpired>(&command)) {
     const auto* done = answer ? &std::get<storage::RemoveExpiredAnswer>(*answer) : nullptr;
@@ -32,6 +48,7 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   const auto* page = std::get_if<storage::MergePage>(&command);
   if (page && answer)
     for (const auto& row : page->rows) on_merged(page->partition, row.object);
+  if (put && put->recorded) retried_.emplace_back(put->key, original_value(*put));
   if (put && answer) on_put(*put, std::get<storage::PutAnswer>(*answer));
   const auto* reap = std::get_if<storage::Reap>(&command);
   if (reap && answer) on_reaped(*reap, std::get<storage::ReapAnswer>(*answer));
@@ -43,8 +60,7 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
 
 void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {
   if (answer.dot.actor && on_issued(put.partition, answer.dot, put.sibling.request))
-    reissued_.emplace_back(
-        put.key, causal::is_compressed(put.sibling) ? decompress(put.sibling.value).value_or("") : put.sibling.value);
+    reissued_.emplace_back(put.key, original_value(put));
   if (answer.record.actor) on_issued(put.partition, answer.record, 0);
   keys_.emplace(put.key, put.partition);
   if (const auto object = causal::decode_object(answer.object)) on_state(put.key, *object);

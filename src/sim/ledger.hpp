@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "causal/dot.hpp"
+#include "sim/check/history.hpp"
 #include "sim/check/loss.hpp"
 #include "sim/check/violation.hpp"
 #include "sim/disk.hpp"
@@ -32,8 +33,8 @@ class Ledger {
   void on_opened(Disk& disk);
   const std::vector<Violation>& violations() const { return violations_; }
   const Coverage& coverage() const { return coverage_; }
-  /// What was written under such dots.
-  const std::vector<std::pair<ring::Key, Bytes>>& reissued() const { return reissued_; }
+  /// Sets Op::reissued of the puts under such dots, and Op::hedged, neither of which a client can see.
+  void annotate(History& history) const;
   std::size_t actors() const { return issued_.size(); }
 
  private:
@@ -61,6 +62,7 @@ class Ledger {
   std::map<std::pair<ring::Key, std::uint64_t>, std::vector<causal::Dot>> digests_;  ///< of which live dots
   std::map<std::pair<ClusterId, Epoch>, Bytes> rings_;
   std::vector<std::pair<ring::Key, Bytes>> reissued_;
+  std::vector<std::pair<ring::Key, Bytes>> retried_;
   std::vector<Violation> violations_;
   Coverage coverage_;
 };

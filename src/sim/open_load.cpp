@@ -20,8 +20,22 @@ port::ClientRequest OpenLoad::read_of(const ring::Key& key, QuorumLevel r) const
   return port::GetRequest{key, r, config_.timeout};
 }
 
+port::ClientRequest OpenLoad::next_request(const ring::Key& key, Bytes value) const {
+  enum class Kind : std::uint8_t { put, read, overwrite, touch, remove, kinds };
+  const std::uint64_t turn = config_.mixed ? writes_.size() % static_cast<std::uint64_t>(Kind::kinds) : 0;
+  const Kind kind = config_.reads ? Kind::read : static_cast<Kind>(turn);
+  if (kind == Kind::read) return read_of(key, {});
+  if (config_.atomic)
+    return port::AtomicRequest{key, {wire::AtomicOperation::Kind::put, std::move(value)}, config_.timeout};
+  if (kind == Kind::touch) return port::TouchRequest{.key = key, .ttl_ms = 60'000, .timeout = config_.timeout};
+  if (kind == Kind::remove) return port::PutRequest{.key = key, .tombstone = true, .timeout = config_.timeout};
+  return port::PutRequest{
+      .key = key, .value = std::move(value), .timeout = config_.timeout, .replace = kind == Kind::overwrite};
+}
+
 void OpenLoad::begin() {
-  const std::string name = "load" + std::to_string(writes_.size());
+  constexpr std::size_t mixed_keys = 101;
+  const std::string name = "load" + std::to_string(config_.mixed ? writes_.size() % mixed_keys : writes_.size());
   Write& write = writes_.emplace_back(*(config_.atomic ? ring::Key::make_atomic("", name) : ring::Key::make("", name)),
                                       world_.now());
   Bytes value(config_.value_bytes, '\0');
@@ -29,14 +43,7 @@ void OpenLoad::begin() {
     const std::uint64_t word = random_.next();
     std::memcpy(&value[at], &word, sizeof word);
   }
-  port::ClientRequest request;
-  if (config_.reads)
-    request = read_of(write.key, {});
-  else if (config_.atomic)
-    request = port::AtomicRequest{write.key, {wire::AtomicOperation::Kind::put, std::move(value)}, config_.timeout};
-  else
-    request = port::PutRequest{
-        .key = write.key, .value = std::move(value), .context = {}, .w = {}, .timeout = config_.timeout};
+  port::ClientRequest request = next_request(write.key, std::move(value));
   ++waiting_;
   world_.host(config_.hosts[writes_.size() % config_.hosts.size()])
       .ask(std::move(request), [this, &write](const std::optional<port::ClientReply>& reply) {

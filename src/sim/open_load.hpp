@@ -26,6 +26,7 @@ class OpenLoad {
     Duration timeout{};
     bool atomic{};
     bool reads{};  ///< the keys are only read
+    bool mixed{};  ///< a few keys get each kind of read and write in turn
   };
 
   OpenLoad(World& world, Config config) : world_(world), config_(std::move(config)), random_(world.random().fork()) {}
@@ -42,6 +43,7 @@ class OpenLoad {
 
  private:
   port::ClientRequest read_of(const ring::Key& key, QuorumLevel r) const;
+  port::ClientRequest next_request(const ring::Key& key, Bytes value) const;
   void begin();
 
   World& world_;

@@ -256,8 +256,9 @@ class PressureTrial {
     shape_links(0);
     load_.config().atomic = world_.random().chance(1, 3);
     load_.config().timeout = 2s + 6 * round_trip_;
-    load_.offer(50, 3s);
+    load_.config().mixed = true;
     const Instant since = world_.now();
+    load_.offer(50, 3s);
     world_.random().chance(1, 2) ? world_.host(4).freeze() : world_.host(4).disk().stall(1min);
     load_.offer(50, 4s);
     load_.drain();

@@ -16,7 +16,7 @@ enum class Pressure : std::uint8_t { disk, link, cpu, join, catch_up, hung_repli
 /// - *bounded queues*: no disk, link or event loop is ever 2 s behind;
 /// - *outcomes*: a refused write has had no effect, and an acknowledged one can be read;
 /// - *bulk*: a join or a catch-up over a narrow link ends in time, after at most twice its bytes;
-/// - *availability*: requests succeed in time beside a replica that has just hung.
+/// - *availability*: each kind of request succeeds in time, also beside a replica that has just hung.
 ///
 /// A request is *in time* within a second and six round trips.
 TrialResult run_under_pressure(const TrialConfig& config);

@@ -281,12 +281,11 @@ class Trial {
   }
 
   void conclude() {
-    for (const auto& [key, value] : ledger_.reissued())
-      if (const auto put = history_.writer_of(number_of(key).value_or(0), value))
-        history_.ops[*put].reissued = true;
+    ledger_.annotate(history_);
     deliveries_.annotate(history_);
     // Quorums that meet among three replicas also do among four or five.
-    const std::size_t replicas = setting_.changes_replica_count ? 3 : config_.replicas;
+    const bool lists_grow = setting_.ring_changes && setting_.hosts < config_.replicas;
+    const std::size_t replicas = setting_.changes_replica_count || lists_grow ? 3 : config_.replicas;
     Verdict of_history;
     const Ending ending{.replicas = setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts),
                         .losses = world_.losses(),

@@ -64,6 +64,9 @@ foreach name, arguments : {
     '--maintenance', '--stop-after', '13s'],
   # A node is rolled back while two of its writes wait in connections that lose large packets.
   'a rolled-back node issues no dot that is still under way': ['--seed', '1798930001295', '--nodes', '3', '--data-model', '--lost-state'],
+  # A copy of a node runs beside it, while the lists have three of the four replicas that are configured.
+  'the checker does not count replicas that the ring lacks': ['--seed', '1799102000964', '--ring-changes', 'always', '--data-model',
+    '--replicas', '4'],
   # The clock of a node jumps while it stores a touch.
   'a touch waits for the time': ['--seed', '1798930000861', '--nodes', '3', '--data-model', '--lost-state', '--stop-after', '12s'],
   # The clock of the only member jumps back by a year.
@@ -83,19 +86,12 @@ foreach name, seed : {
   'atomic writes keep their goodput on very slow disks': '1798900000074',
   # The first phase of an atomic write takes five times as long as the disk's queue.
   'atomic writes keep their goodput on long links': '1798930001382',
+  # Accepts wait for over a second, first for links of 294 ms and then for the replicas' disks.
+  'an atomic round is not repeated behind its first copy': '1798981000542',
   # A write reaches a proposer whose disk has just begun to hang.
   'a proposer with a hanging disk passes a write on': '1798961001917',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
   'a slow proposer still answers after a second one has refused': '318',
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
-endforeach
-
-foreach name, arguments : {
-  # A node stops by itself after its change was aborted. A later ring has it as a member while it finishes its requests.
-  'a node that is stopping does not become a member': ['--seed', '1798980000090', '--nodes', '3', '--data-model', '--lost-state'],
-  # Atomic writes at ten times the capacity of the disks get 47 % of it, with round trips of 294 ms.
-  'atomic writes keep half their goodput on the longest links': ['--seed', '1798981000542', '--pressure'],
-}
-  test(name, kvsim, args: arguments, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
 endforeach

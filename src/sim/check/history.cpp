@@ -53,7 +53,7 @@ std::size_t quorum_of(Op::Strength strength, std::size_t replicas) {
 }
 
 bool Op::may_be_twice() const {
-  return std::ranges::count_if(attempts, [](const Attempt& a) { return a.outcome != Outcome::refused; }) > 1;
+  return hedged || std::ranges::count_if(attempts, [](const Attempt& a) { return a.outcome != Outcome::refused; }) > 1;
 }
 
 Bytes History::key_name(std::size_t key) { return fmt::format("{}{}", key_prefix, key); }

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "causal/codec.hpp"
+#include "sim/keys.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -88,6 +89,19 @@ TEST_CASE_FIXTURE(Ledgers, "a directory that was rolled back may issue again wha
   CHECK(ledger.violations().empty());
   issue(2);
   CHECK(ledger.violations().size() == 1);
+}
+
+TEST_CASE_FIXTURE(Ledgers, "a put that its client sent once may exist twice only if a disk has stored a retry of it") {
+  History history;
+  for (const bool is_retry : {false, true}) {
+    history.ops.push_back({.kind = Op::Kind::put, .attempts = {{.outcome = Outcome::done}}});
+    const Bytes value = history.value_of(history.ops.size() - 1);
+    ledger.on_committed(storage::Put{.key = plain_key(0), .sibling = {.value = value}, .recorded = is_retry},
+                        storage::PutAnswer{});
+  }
+  ledger.annotate(history);
+  CHECK_FALSE(history.ops[0].may_be_twice());
+  CHECK(history.ops[1].may_be_twice());
 }
 
 TEST_CASE_FIXTURE(Ledgers, "a tombstone goes only where every witness has seen it") {
