@@ -636,6 +636,23 @@ TEST_CASE("a log holds no more segments open than it may, and all of them where 
   }
 }
 
+TEST_CASE("a slow disk gets no more zeros ahead of the log than it writes quickly") {
+  const auto largest_step = [](std::uint64_t quick_bytes, std::size_t value_bytes) {
+    Logged log({.segment_bytes = 16U << 20, .cache_bytes = 0, .seed = 1});
+    log.mount.quick_bytes = quick_bytes;
+    std::uint64_t largest = 0;
+    for (std::uint64_t number = 0; number < 200; ++number) {
+      const std::uint64_t before = log.mount.files().bytes();
+      log.write(number, number + 1, value_bytes);
+      largest = std::max(largest, log.mount.files().bytes() - before);
+    }
+    return largest;
+  };
+  CHECK(largest_step(UINT64_MAX, 1000) > 250'000);
+  CHECK(largest_step(20'000, 1000) < 22'000);
+  CHECK(largest_step(20'000, 10'000) < 11'000);
+}
+
 TEST_CASE("a log has chores until the room of what was replaced is free, and none after that") {
   Logged log;
   log.write(0, 100, 3000);

@@ -38,6 +38,7 @@ class OpenLogFile final : public storage::log::File {
 
   bool fetch(std::uint64_t, std::uint64_t) override { return false; }
   void evict(std::uint64_t, std::uint64_t) override {}
+  std::uint64_t quick_bytes() const override { return mount_.quick_bytes; }
 
   Result<> write(std::uint64_t at, BytesView bytes) override {
     if (is_dead()) return failed();

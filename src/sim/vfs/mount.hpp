@@ -46,6 +46,7 @@ class Mount {
   /// For the log engine: the most files, and whether overwriting needs free space, as on btrfs.
   std::uint64_t inodes = ~std::uint64_t{0};
   bool copy_on_write = false;
+  std::uint64_t quick_bytes = UINT64_MAX;  ///< see storage::log::File
   /// For the log engine: tells whether the page cache has the bytes of a read. Unset: always.
   std::function<bool()> is_cached;
   std::uint64_t bytes_read = 0;  ///< by the log engine

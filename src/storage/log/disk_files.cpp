@@ -13,6 +13,7 @@
 
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <system_error>
 #include <tuple>
 #include <utility>
@@ -110,6 +111,7 @@ class DiskFile final : public File {
   /// the next sync.
   Result<> write(std::uint64_t at, BytesView bytes) override {
     constexpr std::size_t piece_bytes = 256 * 1024;
+    unsynced_bytes_ += bytes.size();
     while (!bytes.empty()) {
       const std::size_t piece = bytes.size() < 2 * piece_bytes ? bytes.size() : piece_bytes - at % piece_bytes;
       const ssize_t put = pwrite(file_.number(), bytes.data(), piece, static_cast<off_t>(at));
@@ -132,7 +134,19 @@ class DiskFile final : public File {
                                                                     : failed("cannot resize", path_, errno);
   }
 
-  Result<> sync() override { return fdatasync(file_.number()) == 0 ? Result<>{} : lost(path_, errno); }
+  Result<> sync() override {
+    constexpr std::chrono::duration<double> quick_sync = std::chrono::milliseconds(50);
+    const auto bytes = static_cast<double>(unsynced_bytes_.exchange(0));
+    const auto began = std::chrono::steady_clock::now();
+    if (fdatasync(file_.number()) != 0) return lost(path_, errno);
+    const auto took = std::chrono::steady_clock::now() - began + std::chrono::microseconds(1);
+    // A quick sync of a few bytes shows only that the disk is at least so fast.
+    const auto at_this_rate = static_cast<std::uint64_t>(bytes * (quick_sync / took));
+    if (took > quick_sync || at_this_rate > quick_bytes_) quick_bytes_ = at_this_rate;
+    return {};
+  }
+
+  std::uint64_t quick_bytes() const override { return quick_bytes_; }
 
   int descriptor() const { return file_.number(); }
 
@@ -143,6 +157,8 @@ class DiskFile final : public File {
   std::optional<Descriptor> direct_;
   std::atomic<std::size_t> sector_bytes_ = 512;
   std::atomic<bool> has_nowait_ = true;
+  std::atomic<std::uint64_t> unsynced_bytes_ = 0;
+  std::atomic<std::uint64_t> quick_bytes_ = 0;
 };
 
 class DiskFiles final : public Files {

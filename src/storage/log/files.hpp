@@ -30,6 +30,8 @@ class File : public ResizableFile {
   virtual void evict(std::uint64_t at, std::uint64_t size) = 0;
   /// Writes all bytes. After an error, part of them may have been written.
   virtual Result<> write(std::uint64_t at, BytesView bytes) = 0;
+  /// Returns how many bytes the disk is known to sync without a pause that requests would notice.
+  virtual std::uint64_t quick_bytes() const { return UINT64_MAX; }
 };
 
 /// The directory of a log: the system's (disk_files.hpp), or one that can fail (sim/vfs/log_files.hpp).

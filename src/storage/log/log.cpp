@@ -152,7 +152,8 @@ Result<> Log::write(Segment& segment, std::uint64_t at, BytesView bytes) {
 }
 
 /// Preallocates with zeros, because syncing a file that has grown takes nearly twice as long. Among large frames, where
-/// zeros would double the bytes written, it preallocates only enough for the small ones.
+/// zeros would double the bytes written, it preallocates only enough for the small ones. A slow disk gets no more zeros
+/// than it writes quickly, and none unless they serve several frames.
 void Log::fill_ahead(Segment& segment, std::uint64_t end) {
   constexpr std::uint64_t small_run = 64;  // frames
   const bool is_large = end - segment.end >= std::min(options_.fill_bytes, large_bytes);
@@ -160,7 +161,9 @@ void Log::fill_ahead(Segment& segment, std::uint64_t end) {
   small_frames_ = is_large ? 0 : small_frames_ + 1;
   if ((is_large && follows_large) || end <= segment.file_bytes || end >= options_.segment_bytes) return;
   const std::uint64_t ahead = small_frames_ < small_run ? options_.fill_bytes / 16 : options_.fill_bytes;
-  const std::uint64_t wanted = std::min(end + ahead, options_.segment_bytes);
+  const std::uint64_t quick = std::max(segment.file->quick_bytes(), options_.fill_bytes / 16);
+  if (quick < std::min(ahead, 4 * (end - segment.end))) return;
+  const std::uint64_t wanted = std::min(end + std::min(ahead, quick), options_.segment_bytes);
   if (write(segment, end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
 }
 
