@@ -56,6 +56,18 @@ std::uint64_t msgid_of(BytesView beginning) {
   return reader.natural(integer_max);
 }
 
+/// Counts the wait behind the connection's earlier requests against the timeout. As at a flow::Gate, the work must keep
+/// half of its time. A wait below the period of the client's clock readings is not certain.
+Result<> deduct(Duration waited, std::optional<Duration>& timeout) {
+  constexpr Duration reading_period = 100ms;
+  if (!timeout || waited <= reading_period) return {};
+  if (waited > *timeout / 2)
+    return std::unexpected(Error{ErrorCode::overloaded, "too many requests wait on this connection: try again",
+                                 static_cast<std::uint32_t>(std::min<Duration>(waited / 2, 1s) / 1ms)});
+  *timeout -= waited;
+  return {};
+}
+
 bool begins_array(char byte) {
   const auto marker = static_cast<unsigned char>(byte);
   return (marker & 0xf0) == 0x90 || marker == 0xdc || marker == 0xdd;
@@ -104,6 +116,7 @@ std::size_t Session::handle_all(BytesView input) {
     at += **end;
   }
   held_ = true;
+  clock_.on_paused(channel_.gateway().now());
   return at;
 }
 
@@ -166,12 +179,16 @@ void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
     if (const auto admitted = guard.check_limits(method->name); !admitted) return respond(msgid, admitted.error());
   auto operation = decode(*method, params);
   if (!operation) return respond(msgid, operation.error());
+  const Instant now = channel_.gateway().now();
   if (method->writes()) {
-    const Duration delay = clock_.delay(channel_.gateway().now());
+    const Duration delay = clock_.delay(now);
     if (delay > ClientClock::delay_max)  // or the client's clock has paused, which a new connection corrects
       return close_with(msgid, {ErrorCode::in_doubt, "the write arrived too late to rule out that it was retried"});
     operation->options.delay_ms = delay / 1ms;
   }
+  if (const Duration waited = clock_.on_request(method->writes(), now); method->accesses_data())
+    if (const auto in_time = deduct(waited, operation->options.timeout); !in_time)
+      return respond(msgid, in_time.error());
   older_export_.on_request(*operation);
   errors_ = operation->options.errors.value_or(errors_);
   knows_types_ |= operation->options.knows_types;

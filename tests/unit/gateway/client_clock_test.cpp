@@ -30,6 +30,26 @@ TEST_CASE_FIXTURE(TimedClient, "clock: a write carries its time in transit") {
   CHECK(delay_ms() == 0);
 }
 
+TEST_CASE("clock: the wait behind the connection's earlier requests counts against the timeout") {
+  const auto after_waiting = [](Duration wait, bool dates_reads) {
+    TimedClient client;
+    client.put(0s, 0s);
+    if (dates_reads) client.session.feed(array(2, "clock", array(0)).bytes, client.asked);
+    const std::size_t window = ChannelLimits().in_flight_pause;
+    for (std::size_t sent = 0; sent < window; ++sent) client.call(2, "kv.get", array("key", map("timeout_ms", 1000)));
+    REQUIRE(client.asked.size() == window);
+    client.now = Instant{wait};
+    for (std::size_t i = 1; i < window; ++i) client.session.reply(client.asked[i].id, port::GetReply{});
+    client.session.feed({}, client.asked);
+    const bool is_refused = client.take_bytes().contains("OVERLOADED");
+    REQUIRE(client.asked.size() == window + (is_refused ? 0 : 1));
+    return is_refused ? -1 : client.newest<port::GetRequest>().timeout.value() / 1ms;
+  };
+  CHECK(after_waiting(300ms, true) == 700);
+  CHECK(after_waiting(600ms, true) == -1);
+  CHECK(after_waiting(600ms, false) == 1000);
+}
+
 TEST_CASE_FIXTURE(TimedClient, "clock: a late atomic write is judged like a retry of that age") {
   const auto age_at = [&](Duration arrives) {
     put(0s, arrives);
