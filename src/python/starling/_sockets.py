@@ -94,8 +94,10 @@ class Sockets:
                     connection.node.problem = ""
                     self._connect(connection, now)
         if now >= self._tick_at:
-            self._tick_at = now + TICK / 4
+            began = time.monotonic()
             self._dispatcher.tick(now)
+            # A tick visits every call. With thousands waiting, ticks must leave most of the time to the responses.
+            self._tick_at = now + min(TICK / 4 + 10 * (time.monotonic() - began), 10 * TICK)
         while self.inbox:
             self._dispatcher.start(self.inbox.popleft(), time.monotonic())
         self._apply_effects(now)
