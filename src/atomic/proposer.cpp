@@ -68,9 +68,7 @@ void Proposer::begin(Instance& instance, Step& step) {
   }
   const bool reads = !instance.needs_ballot && std::ranges::none_of(batch, needs_both_phases);
   if (!reads && std::ranges::any_of(batch, is_write, &Job::operation) && waits_at_gate(instance, 0, step)) return;
-  if (auto admitted =
-          reads && step.view.flow != nullptr ? step.view.flow->admit_read(step.view.now, step.out) : Result<>();
-      !admitted) {
+  if (auto admitted = reads ? admit_read(instance, step) : Result<>(); !admitted) {
     shed(instance, admitted.error(), step);
     return finish(instance, step);
   }
@@ -266,6 +264,7 @@ void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
   wire::AtomicAccept accept = instance.round.accept;
   accept.object = std::move(object);
   instance.reservations = {};
+  instance.timeout = instance.timeout + (step.view.now - instance.since);  // the others' time begins now
   Tally& tally = instance.round.tally;
   for (const NodeId node : tally.voters()) {
     if (node == step.self || !tally.unasked(node)) continue;

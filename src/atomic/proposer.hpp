@@ -84,6 +84,8 @@ class Proposer {
     bool needs_ballot{};                              ///< the shorter ways have failed
     bool admitted{};                                  ///< the batch has passed the gates
     std::array<flow::Reservation, 2> reservations{};  ///< of links and disk, from then until its proposal is sent
+    Instant admitted_at{};
+    Duration last_write{};  ///< how long the last admitted batch took
     Round round{};
   };
 
@@ -106,6 +108,10 @@ class Proposer {
   BatchContext context_of(const Instance& instance, const Step& step) {
     return {instance.key, instance.round.promises, step.view, scripts_, clock_.set_back_ms()};
   }
+  /// Fails if the disk or the links have too long a backlog for a round that begins with a read.
+  static Result<> admit_read(const Instance& instance, Step& step);
+  /// Refuses the jobs of a busy key that have waited so long that they would end in doubt.
+  void shed_late(Instance& instance, Step& step);
   /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).
   bool waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step);
   /// Returns whether all missing votes are those of congested replicas, where another round would queue behind this.

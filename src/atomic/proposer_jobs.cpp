@@ -8,6 +8,9 @@ namespace starling::atomic {
 
 namespace {
 
+/// So many jobs may wait for a key at any pace. They keep it busy, and measure its pace anew.
+constexpr std::size_t kept_jobs = 32;
+/// Behind so many others, a job that has used half of its time would end in doubt.
 constexpr std::size_t hot_queue_min = 256;
 /// The time that a congested replica gets after its backlog was last seen.
 constexpr Duration backlog_timeout = 300ms;
@@ -51,6 +54,15 @@ void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose,
   begin(instance, step);
 }
 
+Result<> Proposer::admit_read(const Instance& instance, Step& step) {
+  flow::Control* flow = step.view.flow;
+  if (flow == nullptr) return {};
+  auto admitted = flow->admit_read(step.view.now, step.out);
+  if (!admitted || std::ranges::any_of(instance.batch, is_write, &Job::operation)) return admitted;
+  const auto replicas = step.view.ring.preference_list(step.partition_of(instance.key));
+  return flow->admit_read(replicas, replicas.size() / 2 + 1, step.view, step.out);
+}
+
 bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step) {
   flow::Control* flow = step.view.flow;
   if (flow == nullptr || instance.admitted || instance.batch.empty()) return false;
@@ -61,6 +73,7 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
   flow::Gate* gate = flow->closed_gate(tally.voters(), suffice, step.view);
   if (gate == nullptr) {
     instance.admitted = true;
+    instance.admitted_at = step.view.now;
     instance.reservations = {flow->reserve(tally.voters(), work), flow->reserve_disk(tally.voters(), work)};
     return false;
   }
@@ -84,6 +97,28 @@ void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
   reject(instance.batch, hangs ? disk_hangs() : overload, step, [](const Job&) { return true; });
 }
 
+void Proposer::shed_late(Instance& instance, Step& step) {
+  if (instance.queue.size() <= kept_jobs) return;
+  // Each write adds a receipt to the row, so a long queue makes the next rounds slower still. Round trips do not grow.
+  Duration round_trip{};
+  for (const NodeId node : step.view.ring.preference_list(step.partition_of(instance.key)))
+    if (step.view.flow != nullptr) round_trip = std::max(round_trip, step.view.flow->round_trip(node));
+  // After a single stall, the next round is quick again.
+  const Duration pace = step.view.now >= instance.admitted_at + short_timeout ? instance.last_write : Duration();
+  const Duration needed = pace + 4 * std::max(pace - 2 * round_trip, Duration());
+  const bool is_long = instance.queue.size() > hot_queue_min;
+  const Error hot_key{ErrorCode::overloaded, "too many operations wait for this key; try again later",
+                      static_cast<std::uint32_t>(std::clamp<Duration>(instance.last_write, 20ms, 1s) / 1ms)};
+  std::size_t surplus = instance.queue.size() - kept_jobs;
+  reject(instance.queue, hot_key, step, [&](const Job& job) {
+    const Duration waited = step.view.now - job.arrived, left = job.deadline - step.view.now;
+    if (surplus == 0 || left >= std::max(needed, is_long ? waited : Duration())) return false;
+    --surplus;
+    step.out.notice(port::NoticeKind::request_overloaded);
+    return true;
+  });
+}
+
 void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selection& selected) {
   jobs.remove_if([&](Job& job) {
     if (!selected(job)) return false;
@@ -96,7 +131,11 @@ void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selecti
 void Proposer::answer(Job& job, Step& step) {
   budget_.release(job.bytes);
   if (job.purpose == Purpose::sweep) return void(--sweeps_);
-  if (job.result) return step.send(job.from, wire::AtomicOutcome{job.request, std::nullopt, *std::move(job.result)});
+  if (job.result) {
+    wire::AtomicOutcome outcome{job.request, std::nullopt, *std::move(job.result)};
+    if (job.from == step.self || is_write(job.operation)) return step.send(job.from, std::move(outcome));
+    return flow::send_reply(job.from, std::move(outcome), job.deadline, step.out);
+  }
   Error& error = job.result.error();
   if (job.proposals > 0 && error.code == ErrorCode::overloaded) error.message = "its replicas are overloaded";
   if (job.proposals > 0) error.code = ErrorCode::in_doubt;
@@ -109,6 +148,7 @@ void Proposer::finish(Instance& instance, Step& step) {
     if (holds_key(job) && job.result && job.result->found()) hold_ms = job.operation.queue_ms;
     answer(job, step);
   }
+  if (instance.admitted) instance.last_write = step.view.now - instance.admitted_at;
   instance.attempts = 0;
   instance.needs_ballot = instance.admitted = false;
   instance.reservations = {};
@@ -147,23 +187,22 @@ void Proposer::on_peer_lost(NodeId peer, Step& step) {
 
 bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
   const Tally& tally = round.tally;
-  return step.view.flow != nullptr && !round.sweep && !round.outbid && !tally.won() &&
-         std::ranges::all_of(tally.voters(), [&](NodeId node) {
-           return tally.agreed(node) || !step.reachable(node) || step.view.flow->is_congested(node, step.view.now);
-         });
+  if (step.view.flow == nullptr || round.sweep || round.outbid || tally.won()) return false;
+  if (!tally.agreed(step.self))
+    return !step.view.flow->disk().window.is_stalled(step.view.now) && tally.unasked(step.self);
+  return std::ranges::all_of(tally.voters(), [&](NodeId node) {
+    return tally.agreed(node) || !step.reachable(node) || step.view.flow->is_congested(node, step.view.now);
+  });
 }
 
 void Proposer::poll(Step& step) {
   const Instant now = step.view.now;
   const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};
-  const Error hot_key{ErrorCode::overloaded, "too many operations wait for this key; try again later"};
   for (auto next = instances_.begin(); next != instances_.end();) {
     Instance& instance = (next++)->second;
     for (auto* jobs : {&instance.batch, &instance.queue})
       reject(*jobs, late, step, [&](const Job& job) { return now >= job.deadline; });
-    // Behind so many others, an operation that has used half of its time would end in doubt.
-    if (instance.queue.size() > hot_queue_min)
-      reject(instance.queue, hot_key, step, [&](const Job& job) { return job.deadline - now < now - job.arrived; });
+    shed_late(instance, step);
     const Tally& tally = instance.round.tally;
     if (instance.phase == Phase::waiting) continue;
     if (instance.phase == Phase::backoff || instance.phase == Phase::held) {

@@ -133,12 +133,15 @@ void Router::forward(Route route, Step& step) {
   if (flow::Gate* gate = may_be_held ? step.view.flow->replica(route.proposer) : nullptr;
       gate != nullptr && !gate->admits_request(step.view.now))
     return hold(std::move(route), *gate, step);
+  if (step.view.flow != nullptr && !is_write(route.request.operation) && route.tried.empty())
+    if (auto admitted = step.view.flow->admit_read({&route.proposer, 1}, 1, step.view, step.out); !admitted)
+      return refuse(route, std::move(admitted.error()), step);
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
     Operation operation = route.request.operation;
     if (operation.retry_age_ms)
       *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
-    else if (route.in_doubt || (route.was_held && waited >= 1s && !route.has_own_session))
+    else if (route.may_be_applied() || (route.was_held && waited >= 1s && !route.has_own_session))
       operation.retry_age_ms = waited / 1ms;
     // The proposer gives up first, since only it can tell that a write had no effect.
     step.send(route.proposer, wire::AtomicForward{route.id, step.version_of(key), key.bytes, std::move(operation),
@@ -174,12 +177,14 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
   if (found == routes_.end()) return;
   if (Route& route = found->second; route.proposer != from) {
     if (route.slow_proposer != from) return;
-    route.slow_proposer = {};
-    if (outcome.error || (route.unanswered && !is_final(route.request.operation, outcome.result))) return;
+    route.take_slow_proposer();
+    route.in_doubt |= outcome.error && outcome.error->code == ErrorCode::in_doubt;
+    const Operation& operation = route.request.operation;
+    if (outcome.error || (is_write(operation) && !is_final(operation, outcome.result))) return;
   }
   Route route = std::move(routes_.extract(found).mapped());
   if (outcome.error) return on_failure(std::move(route), *std::move(outcome.error), step);
-  if (route.unanswered && !is_final(route.request.operation, outcome.result))
+  if (route.unanswered > 0 && !is_final(route.request.operation, outcome.result))
     return refuse(route, {ErrorCode::in_doubt, no_answer}, step);
   answer(route, std::move(outcome.result), step);
 }
@@ -187,12 +192,14 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
 void Router::on_failure(Route route, Error error, Step& step) {
   route.in_doubt |= error.code == ErrorCode::in_doubt;
   if (const NodeId slow = route.slow_proposer;
-      error.code == ErrorCode::overloaded && slow && (route.in_doubt || !seems_down(slow, step.view))) {
-    route.proposer = std::exchange(route.slow_proposer, {});
+      error.code == ErrorCode::overloaded && slow && (route.may_be_applied() || !seems_down(slow, step.view))) {
+    route.proposer = route.take_slow_proposer();
     return wait(std::move(route));
   }
   // A second proposer would only add to an overload, and refuse the same program.
-  if (error.code == ErrorCode::overloaded || error.code == ErrorCode::timed_out || error.code == ErrorCode::invalid)
+  const bool is_late = error.code == ErrorCode::timed_out ||
+                       (route.in_doubt && route.deadline - step.view.now < *route.request.timeout / 8);
+  if (is_late || error.code == ErrorCode::overloaded || error.code == ErrorCode::invalid)
     return refuse(route, std::move(error), step);
   if (std::exchange(route.peeks, false)) return forward(std::move(route), step);
   route.tried.push_back(route.proposer);
@@ -201,9 +208,8 @@ void Router::on_failure(Route route, Error error, Step& step) {
 }
 
 void Router::abandon(Route route, Step& step) {
-  route.unanswered = is_write(route.request.operation);
-  const ErrorCode code = route.unanswered ? ErrorCode::in_doubt : ErrorCode::unavailable;
-  on_failure(std::move(route), {code, no_answer}, step);
+  if (is_write(route.request.operation)) ++route.unanswered;
+  on_failure(std::move(route), {ErrorCode::unavailable, no_answer}, step);
 }
 
 void Router::on_peer_lost(NodeId peer, Step& step) {
@@ -213,21 +219,26 @@ void Router::on_peer_lost(NodeId peer, Step& step) {
     abandon(std::move(route), step);
 }
 
+bool Router::should_move(const Route& route, Step& step) {
+  const port::View& view = step.view;
+  if (view.now < route.since + failover_delay || view.now >= route.deadline || !route.proposer || !route.tried.empty())
+    return false;
+  const NodeId next = choose_proposer(route.request.key, {route.proposer}, step);
+  if (!next) return false;
+  if (seems_down(route.proposer, view)) return true;
+  if (is_write(route.request.operation)) return false;  // that would risk a duel, and an answer in doubt
+  const Duration round_trip =
+      view.flow != nullptr ? std::max(view.flow->round_trip(route.proposer), view.flow->round_trip(next)) : Duration();
+  const Duration timeout = failover_delay + 2 * round_trip;
+  return view.now >= route.since + timeout && flow::is_overdue(view, route.proposer, route.since, timeout, step.out);
+}
+
 void Router::poll(Step& step) {
   const Instant now = step.view.now;
-  // Moving a write risks a duel and an answer in doubt, so its proposer must also seem to be down.
-  const auto should_move = [&](const Route& route) {
-    const Operation& operation = route.request.operation;
-    if (now < route.since + failover_delay || !route.proposer || !route.tried.empty()) return false;
-    const Duration round_trip = step.view.flow != nullptr ? step.view.flow->round_trip(route.proposer) : Duration();
-    const bool is_late_read = !is_write(operation) && now >= route.since + failover_delay + 2 * round_trip;
-    if (!is_late_read && !seems_down(route.proposer, step.view)) return false;
-    return now < route.deadline && choose_proposer(route.request.key, {route.proposer}, step);
-  };
   for (const auto& [request, route] : routes_)
     if (step.view.flow != nullptr && now >= route.since + probe_delay)
       step.view.flow->probe(route.proposer, now, step.out);
-  for (Route& route : take_routes(should_move)) {
+  for (Route& route : take_routes([&](const Route& one) { return should_move(one, step); })) {
     route.slow_proposer = route.proposer;
     abandon(std::move(route), step);
   }
@@ -245,9 +256,9 @@ void Router::poll(Step& step) {
 }
 
 void Router::refuse(const Route& route, Error error, Step& step) {
-  if (route.in_doubt) {
+  if (route.may_be_applied()) {
     step.out.notice(port::NoticeKind::write_in_doubt);
-    if (error.code == ErrorCode::overloaded) error.message = "a second attempt has met an overload";
+    if (error.code == ErrorCode::overloaded) error.message = "its replicas are overloaded";
     error = {ErrorCode::in_doubt, "the write may have been applied: " + error.message};
   } else if (error.code == ErrorCode::timed_out) {
     step.out.notice(port::NoticeKind::request_timed_out);

@@ -50,10 +50,17 @@ class Router {
     Instant since{};         ///< the start of the attempt or pause
     std::vector<NodeId> tried{};
     std::optional<Error> error{};
-    bool in_doubt{};    ///< an attempt may have been applied
-    bool unanswered{};  ///< an attempt may still be running
-    bool is_held{};     ///< at the gate of its proposer
+    bool in_doubt{};             ///< an attempt has ended so
+    std::uint32_t unanswered{};  ///< abandoned attempts of a write, which may still be running
+    bool is_held{};              ///< at the gate of its proposer
     bool was_held{};
+
+    bool may_be_applied() const { return in_doubt || unanswered > 0; }
+    /// Returns the slow proposer, whose attempt stops counting as abandoned.
+    NodeId take_slow_proposer() {
+      if (unanswered > 0) --unanswered;
+      return std::exchange(slow_proposer, {});
+    }
   };
   struct Session {
     std::uint64_t id{};
@@ -65,6 +72,7 @@ class Router {
   /// Has a write wait until its proposer's link and disk have space (flow/control.hpp).
   void hold(Route route, flow::Gate& gate, Step& step);
   void on_failure(Route route, Error error, Step& step);
+  static bool should_move(const Route& route, Step& step);
   /// Stops waiting for the proposer, which may still run the operation.
   void abandon(Route route, Step& step);
   void wait(Route route);

@@ -13,6 +13,15 @@
 
 namespace starling::coordinator {
 
+namespace {
+
+Duration hedge_backoff(const ReplicaSet& replicas, const View& view) {
+  const bool may_queue = view.flow != nullptr && view.flow->has_slow_link(view.now);
+  return may_queue ? view.flow->hedge_backoff(replicas.nodes(), view.now) : Duration();
+}
+
+}  // namespace
+
 Read::Attempt::Attempt(const ReplicaSet& replicas, std::uint32_t needed)
     : full(replicas, needed),
       heard(replicas.size(), planted(Bug::read_by_one_fewer) && needed > 1 ? needed - 1 : needed) {}
@@ -20,10 +29,15 @@ Read::Attempt::Attempt(const ReplicaSet& replicas, std::uint32_t needed)
 Read::Outcome Read::begin(Step& step) {
   const ring::Ring& ring = step.view.ring;
   const PartitionId partition = ring.partition_of(key_.token);
-  const auto replicas = ReplicaSet::of_reads(step, partition);
+  auto replicas = ReplicaSet::of_reads(step, partition);
   const auto needed = resolve(r_, step.config.read, replicas.size());
   if (!needed) return std::unexpected(needed.error());
   outdated_ = false;
+  if (flow::Control* flow = step.view.flow; flow != nullptr && flow->has_slow_link(step.view.now)) {
+    if (auto admitted = flow->admit_read(replicas.nodes(), *needed, step.view, step.out); !admitted)
+      return std::unexpected(std::move(admitted.error()));
+    replicas.put_last([&](NodeId node) { return flow->is_saturated(node, step.view.now); });
+  }
   attempt_.emplace(replicas, *needed);
   attempt_->partition = partition;
   attempt_->version = ring.version(partition);
@@ -247,7 +261,7 @@ Duration Read::hedge_delay(const Step& step) const {
 void Read::wake_when_late(Step& step) const {
   if (attempt_->stalled) return;
   if (attempt_->full.anybody_left())
-    step.wake_after(hedge_delay(step));
+    step.wake_after(hedge_delay(step) + hedge_backoff(attempt_->full.replicas(), step.view));
   else if (attempt_->full.should_restart())
     step.wake_after(step.config.hedge_ceiling);
   else

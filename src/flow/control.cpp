@@ -19,6 +19,8 @@ constexpr port::Ticket shed_timer{port::Room::flow, 0};
 constexpr Duration mark_period = 1s;
 constexpr Duration probe_period = 50ms;
 constexpr Duration lag_max = 500ms;
+constexpr Duration read_delay_max = 300ms;
+constexpr Duration slow_link_period = 10s;
 constexpr Duration overload_shown_for = 10s;
 constexpr Duration overload_logged_after = 1min;  ///< without a refusal
 
@@ -177,13 +179,16 @@ void Control::add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, p
   link.on_sent(work);
   peer.replica.window.on_sent(work);
   const bool is_outdated = !link.has_mark() && (link.done() == 0 || now >= link.marked_at() + mark_period);
-  if (link.wants_mark() || peer.replica.window.wants_mark() || is_outdated) send_mark(to, peer, now, out);
+  // Requests for reads are small, and would fill a narrow link long before they fill its initial window.
+  const bool is_busy = link.unmarked() >= 4 * KiB && now >= link.marked_at() + probe_period;
+  if (link.wants_mark() || peer.replica.window.wants_mark() || is_outdated || is_busy) send_mark(to, peer, now, out);
 }
 
 void Control::send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out) {
   peer.link.window.mark(++last_mark_, now);
   peer.replica.window.mark(last_mark_, now);
   peer.marks.emplace_back(last_mark_, now);
+  if (peer.link.window.backlog_age(now) >= peer_limits.delay) slow_link_until_ = now + slow_link_period;
   out.send(to, wire::FlowMark{last_mark_});
 }
 
@@ -207,6 +212,8 @@ void Control::on_message(NodeId from, const wire::FlowAck& ack, Instant now) {
   if (ack.stored) peer.replica.window.on_reached(ack.number, now);
   for (; !peer.marks.empty() && peer.marks.front().first <= ack.number; peer.marks.pop_front()) {
     peer.heard_to = peer.marks.front().second;
+    peer.acked_at = now;
+    if (now - peer.heard_to >= peer_limits.delay) slow_link_until_ = now + slow_link_period;
     if (ack.busy || now >= peer.heard_to + lag_max + peer.link.window.base()) peer.busy_at = now;
   }
   peers_changed_ = true;
@@ -294,7 +301,10 @@ void Control::shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox
   std::vector<Waiter> late = gate.take_late(view.now);
   if (late.empty()) return;
   Resource resource = gate.resource();
-  if (resource == Resource::replica && 2 * peers_.at(peer).link.window.in_flight() > gate.window.in_flight())
+  if (resource == Resource::replica && 2 * gate.window.in_flight() < gate.window.load() && disk_.window.has_mark())
+    resource = Resource::disk;  // the window is reserved for writes that wait for this node's commit
+  if (resource == Resource::replica &&
+      2 * peers_.at(peer).link.window.backlog_age(view.now) > gate.window.backlog_age(view.now))
     resource = Resource::link;
   const Result<> refusal =
       std::unexpected(refuse(late.size(), {resource, peer, view.now}, gate.retry_after(view.now), out));
@@ -304,6 +314,17 @@ void Control::shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox
 Result<> Control::admit_read(Instant now, port::Outbox& out) {
   if (!gets_.is_too_long(now) || planted(Bug::reads_not_limited)) return {};
   return std::unexpected(refuse_read(gets_, now, out));
+}
+
+Result<> Control::admit_read(std::span<const NodeId> nodes, std::size_t needed, const port::View& view,
+                             port::Outbox& out) {
+  if (!has_slow_link(view.now)) return {};
+  const auto saturated = std::ranges::find_if(nodes, [&](NodeId node) { return is_saturated(node, view.now); });
+  const auto can_answer = [&](NodeId node) { return view.peers.reachable(node) && !is_saturated(node, view.now); };
+  if (saturated == nodes.end() || std::cmp_greater_equal(std::ranges::count_if(nodes, can_answer), needed)) return {};
+  // A single silent peer may have hung, and the read will then go to another.
+  if (nodes.size() == 1 && queue_delay(*saturated, view.now) < peer_limits.delay) return {};
+  return std::unexpected(refuse(1, {Resource::link, *saturated, view.now}, lag_max / 2, out));
 }
 
 Error Control::refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out) {
@@ -371,6 +392,29 @@ bool Control::hangs(NodeId node, Instant now) const {
 bool Control::is_congested(NodeId node, Instant now) const {
   const Peer* peer = find(node);
   return peer != nullptr && peer->replica.window.backlog_age(now) >= lag_max;
+}
+
+bool Control::is_saturated(NodeId node, Instant now) const {
+  constexpr std::size_t marks_min = 4;  // one large message has one mark, and says little about the rate
+  const Peer* peer = find(node);
+  if (peer == nullptr || peer->marks.size() < marks_min) return false;
+  const Window& link = peer->link.window;
+  if (std::max(queue_delay(node, now), link.backlog_age(now) - link.base()) < peer_limits.delay) return false;
+  const Duration predicted = link.time_for(link.in_flight());
+  return predicted == Duration() || predicted > link.base() + std::max(link.base(), read_delay_max);
+}
+
+Duration Control::queue_delay(NodeId node, Instant now) const {
+  const Peer* peer = find(node);
+  if (peer == nullptr || now >= peer->acked_at + mark_period) return {};
+  return std::clamp<Duration>(peer->acked_at - peer->heard_to - peer->link.window.base(), {}, lag_max);
+}
+
+Duration Control::hedge_backoff(std::span<const NodeId> replicas, Instant now) const {
+  Duration shortest = lag_max;
+  for (const NodeId node : replicas)
+    if (node != self_) shortest = std::min(shortest, queue_delay(node, now));
+  return shortest < peer_limits.delay ? Duration() : lag_max + shortest;
 }
 
 void Control::probe(NodeId node, Instant now, port::Outbox& out) {

@@ -76,6 +76,8 @@ class Control {
 
   /// Fails with `overloaded` if the disk has too many reads for a request that needs this node's own row.
   Result<> admit_read(Instant now, port::Outbox& out);
+  /// Fails with `overloaded` if a read needs so many of these nodes, and the links to the others are saturated.
+  Result<> admit_read(std::span<const NodeId> nodes, std::size_t needed, const port::View& view, port::Outbox& out);
   /// Returns the gate at which a write has to wait, or null. Replicas without space count only while the others are
   /// too few: `suffice` gets a bit for each of `replicas` that could take the write.
   Gate* closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view);
@@ -91,6 +93,12 @@ class Control {
   /// Returns whether messages of a while ago still wait for the link or for the peer's disk, so that a repeated one
   /// would only queue behind them.
   bool is_congested(NodeId peer, Instant now) const;
+  /// Returns whether many messages fill the link, so that a further read would wait too long.
+  bool is_saturated(NodeId peer, Instant now) const;
+  /// Returns zero unless the links to all these replicas have queues, where a hedged read would only add to the load.
+  Duration hedge_backoff(std::span<const NodeId> replicas, Instant now) const;
+  /// Returns whether any link has lately been slow. If not, reads need not ask the last two questions.
+  bool has_slow_link(Instant now) const { return now < slow_link_until_; }
   /// Sends a mark unless one is under way, so that hangs() can tell soon.
   void probe(NodeId peer, Instant now, port::Outbox& out);
   /// Returns the round trip to the peer, or zero if it is unknown.
@@ -119,6 +127,7 @@ class Control {
     Instant busy_at;                                      ///< background data was last known to wait at either end
     Instant heard_to;                                     ///< all that was sent until then has arrived
     std::deque<std::pair<std::uint64_t, Instant>> marks;  ///< unanswered ones, with their times
+    Instant acked_at;                                     ///< when the link last answered a mark
   };
 
   struct DiskMark {
@@ -128,6 +137,8 @@ class Control {
   };
 
   const Peer* find(NodeId peer) const;
+  /// Returns how long messages to the peer have lately waited in the link's queues, up to half a second.
+  Duration queue_delay(NodeId peer, Instant now) const;
   /// These return whether they have taken the effect.
   bool account(const port::Store& store, Instant now, port::Outbox& out);
   bool account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out);
@@ -156,6 +167,7 @@ class Control {
   Instant tick_due_;
   Duration lateness_{};  ///< of that timer, smoothed
   std::optional<Overload> overload_;
+  Instant slow_link_until_;
 };
 
 Gate* Control::closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view) {

@@ -7,6 +7,7 @@ namespace {
 
 constexpr Duration base_period = 10s;
 constexpr Duration stall_min = 250ms;
+constexpr Duration pause_max = 500ms;
 constexpr Duration report_length = 1ms;
 constexpr std::uint64_t growth = 3;
 
@@ -34,6 +35,7 @@ void Window::on_reached(std::uint64_t number, Instant now) {
   const auto mark = std::ranges::lower_bound(marks_, number, {}, &Mark::number);
   if (mark == marks_.end() || mark->number != number) return;
   done_ = mark->offset;
+  longest_pause_ = std::clamp(now - done_at_, longest_pause_, pause_max);
   done_at_ = now;
   measure(*mark, now);
   marks_.erase(marks_.begin(), std::next(mark));
@@ -48,8 +50,9 @@ void Window::expect_next_mark() {
   // Large work takes its time. The bound is for a rate that was measured on a few bytes.
   const Mark& next = marks_.front();
   const Duration service = next.ahead > limits_.min ? 2 * time_for(next.ahead) : Duration();
-  stalled_at_ = std::max(next.at, done_at_) + stall_min + 2 * base_.value_or(limits_.base_max) +
-                std::min<Duration>(service, next.ahead * 1us);
+  // So does the work of others, which only the recent pauses show.
+  const Duration pause = std::max(longest_pause_, base_.value_or(limits_.base_max));
+  stalled_at_ = std::max(next.at, done_at_) + stall_min + 2 * pause + std::min<Duration>(service, next.ahead * 1us);
 }
 
 void Window::measure(const Mark& mark, Instant now) {
@@ -77,6 +80,7 @@ void Window::measure(const Mark& mark, Instant now) {
 }
 
 void Window::poll(Instant now) {
+  longest_pause_ = longest_pause_ * 3 / 4;
   if (now >= ceiling_used_ + 1s) ceiling_ = std::max(limits_.initial, ceiling_ / 2);
   if (now >= period_began_ + base_period && next_base_) {
     base_ = std::exchange(next_base_, std::nullopt);

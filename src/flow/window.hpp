@@ -36,7 +36,8 @@ class Window {
 
   /// Returns whether so much work has followed the last mark that another is needed. That can also become true
   /// when the window shrinks, and the work would then fill it for ever.
-  bool wants_mark() const { return sent_ - marked_ >= size_ / 8; }
+  bool wants_mark() const { return unmarked() >= size_ / 8; }
+  std::uint64_t unmarked() const { return sent_ - marked_; }
   /// Marks the end of the work so far. Numbers must grow.
   void mark(std::uint64_t number, Instant now);
   /// Reports that the work up to a mark is done. Ignores a number that is not outstanding.
@@ -95,6 +96,7 @@ class Window {
   Instant marked_at_;
   Instant done_at_;
   Instant stalled_at_;
+  Duration longest_pause_{};  ///< between two signs of progress; it fades
 
   std::optional<double> rate_;  ///< per second
   std::uint64_t ceiling_{};     ///< follows the use, so that a rate that was never tried does not count

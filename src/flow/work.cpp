@@ -31,8 +31,8 @@ std::uint64_t work_of_one(const T& message) {
     return message_overhead + message.result.value.size();
   } else {
     // These count so that their sender learns the round trip.
-    return port::OneOf<T, wire::ReadRequest, wire::ScanRequest, wire::PullRequest, wire::HandoffOffer,
-                       wire::HandoffGrant>
+    return port::OneOf<T, wire::ReadRequest, wire::AtomicPrepare, wire::ScanRequest, wire::PullRequest,
+                       wire::HandoffOffer, wire::HandoffGrant>
                ? message_overhead
                : 0;
   }
@@ -69,7 +69,7 @@ bool is_background(const wire::Message& message) {
 void refuse_in_place_of(NodeId to, const wire::Message& message, const Error& error, port::Outbox& out) {
   std::visit(
       [&]<class T>(const T& one) {
-        if constexpr (port::OneOf<T, wire::ReadReply, wire::ScanReply, wire::PullReply>)
+        if constexpr (port::OneOf<T, wire::ReadReply, wire::ScanReply, wire::PullReply, wire::AtomicOutcome>)
           out.send(to, wire::Message(T{.request = one.request, .error = error}));
       },
       message);

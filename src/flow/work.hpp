@@ -18,6 +18,15 @@ std::uint64_t work_of(const wire::Message& message);
 /// Returns whether the message is a page, a hint or a row of anti-entropy, for which no client waits.
 bool is_background(const wire::Message& message);
 
+/// Sends the reply to a read. A large one waits for space on the link, and is refused if it would miss the deadline.
+template <class Reply>
+void send_reply(NodeId to, Reply&& reply, Instant deadline, port::Outbox& out) {
+  constexpr std::uint64_t work_min = 512;  // the refusal of a smaller reply would save little
+  out.send(to, std::forward<Reply>(reply));
+  auto& sent = std::get<port::SendMessage>(out.effects().back());
+  if (work_of(sent.message) >= work_min) sent.deadline = deadline;
+}
+
 /// Sends a reply with the error instead of one that the link could not carry. Sends nothing for other messages.
 void refuse_in_place_of(NodeId to, const wire::Message& message, const Error& error, port::Outbox& out);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "flow/work.hpp"
 #include "port/bucket_sizes.hpp"
 #include "replica/replies.hpp"
 #include "wire/object_bytes.hpp"
@@ -14,9 +15,6 @@
 namespace starling::replica {
 
 namespace {
-
-/// From this size on, a reply waits for space on its link.
-constexpr std::size_t large_reply_bytes = 1024;
 
 void report_malformed(NodeId from, const Error& error, port::Outbox& out) {
   if (error.code != ErrorCode::malformed) return;
@@ -208,11 +206,7 @@ void Replica::on_storage(std::uint64_t number, Result<storage::Answer>&& answer,
   if (now >= waiting.deadline) return out.notice(port::NoticeKind::work_expired);
   if (!answer && (waiting.kind == Kind::merge || waiting.kind == Kind::payload))
     report_malformed(waiting.from, answer.error(), out);
-  const auto send_rows = [&](auto reply) {
-    out.send(waiting.from, std::move(reply));
-    auto& sent = std::get<port::SendMessage>(out.effects().back());
-    if (wire::object_bytes(sent.message) >= large_reply_bytes) sent.deadline = waiting.deadline;
-  };
+  const auto send_rows = [&](auto reply) { flow::send_reply(waiting.from, std::move(reply), waiting.deadline, out); };
   switch (waiting.kind) {
     case Kind::read_in_full: return send_rows(full_reply(waiting.request, std::move(answer)));
     case Kind::read_digest: return out.send(waiting.from, digest_reply(waiting.request, std::move(answer)));

@@ -111,6 +111,10 @@ void Disk::begin() {
   running_tickets_ = std::exchange(waiting_tickets_, {});
   const Duration takes = draw_duration() + time_to_write(running_);
   if (sending_ == storage::Sending::before_sync) write_and_tell();
+  if (speed_.rate != 0 && files() != nullptr && !is_written_) {  // the engine may then serve reads during the sync
+    unsynced_ = write(false);
+    is_written_ = true;
+  }
   agenda_.after(takes, [this, life = life_] {
     if (life == life_) run();
   });

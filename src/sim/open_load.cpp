@@ -34,8 +34,7 @@ port::ClientRequest OpenLoad::next_request(const ring::Key& key, Bytes value) co
 }
 
 void OpenLoad::begin() {
-  constexpr std::size_t mixed_keys = 101;
-  const std::string name = "load" + std::to_string(config_.mixed ? writes_.size() % mixed_keys : writes_.size());
+  const std::string name = "load" + std::to_string(writes_.size() % config_.keys);
   Write& write = writes_.emplace_back(*(config_.atomic ? ring::Key::make_atomic("", name) : ring::Key::make("", name)),
                                       world_.now());
   Bytes value(config_.value_bytes, '\0');

@@ -8,7 +8,7 @@
 
 namespace starling::sim {
 
-/// Writes or reads new keys at a given rate, however slowly they are answered. Nothing is retried.
+/// Writes or reads keys at a given rate, however slowly they are answered. Nothing is retried.
 class OpenLoad {
  public:
   struct Write {
@@ -25,8 +25,9 @@ class OpenLoad {
     std::size_t value_bytes{};
     Duration timeout{};
     bool atomic{};
-    bool reads{};  ///< the keys are only read
-    bool mixed{};  ///< a few keys get each kind of read and write in turn
+    bool reads{};                 ///< the keys are only read
+    bool mixed{};                 ///< each kind of read and write is sent in turn
+    std::size_t keys = SIZE_MAX;  ///< are used in turn
   };
 
   OpenLoad(World& world, Config config) : world_(world), config_(std::move(config)), random_(world.random().fork()) {}

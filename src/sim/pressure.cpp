@@ -257,6 +257,7 @@ class PressureTrial {
     load_.config().atomic = world_.random().chance(1, 3);
     load_.config().timeout = 2s + 6 * round_trip_;
     load_.config().mixed = true;
+    load_.config().keys = 101;
     const Instant since = world_.now();
     load_.offer(50, 3s);
     world_.random().chance(1, 2) ? world_.host(4).freeze() : world_.host(4).disk().stall(1min);
