@@ -162,7 +162,7 @@ void Log::fill_ahead(Segment& segment, std::uint64_t end) {
   if ((is_large && follows_large) || end <= segment.file_bytes || end >= options_.segment_bytes) return;
   const std::uint64_t ahead = small_frames_ < small_run ? options_.fill_bytes / 16 : options_.fill_bytes;
   const std::uint64_t quick = std::max(segment.file->quick_bytes(), options_.fill_bytes / 16);
-  if (quick < std::min(ahead, 4 * (end - segment.end))) return;
+  if (quick < std::min(options_.fill_bytes, 4 * (end - segment.end))) return;
   const std::uint64_t wanted = std::min(end + std::min(ahead, quick), options_.segment_bytes);
   if (write(segment, end, Bytes(wanted - end, '\0'))) segment.file_bytes = wanted;
 }
