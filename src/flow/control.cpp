@@ -47,24 +47,6 @@ bool serves_requests(port::Ticket ticket) {
 
 }  // namespace
 
-Reservation& Reservation::operator=(Reservation&& other) noexcept {
-  release();
-  work_ = other.work_;
-  windows_ = other.windows_;
-  count_ = std::exchange(other.count_, 0);
-  return *this;
-}
-
-void Reservation::add(Window& window) {
-  if (count_ == windows_.size()) return;
-  window.reserve(work_);
-  windows_[count_++] = &window;
-}
-
-void Reservation::release() {
-  while (count_ > 0) windows_[--count_]->release(work_);
-}
-
 Control::Peer::Peer() : link(Resource::link, peer_limits), replica(Resource::replica, peer_limits) {}
 
 Control::Control(NodeId self) : self_(self), loop_(Resource::cpu, loop_limits), disk_(Resource::disk, disk_limits) {}
@@ -354,26 +336,6 @@ const Control::Peer* Control::find(NodeId peer) const {
 Gate* Control::replica(NodeId peer) {
   const auto found = peers_.find(peer);
   return found != peers_.end() && found->second.measured ? &found->second.replica : nullptr;
-}
-
-Reservation Control::reserve(std::span<const NodeId> replicas, std::uint64_t work) {
-  Reservation reservation(work);
-  for (const NodeId node : replicas)
-    if (Gate* gate = replica(node)) reservation.add(gate->window);
-  return reservation;
-}
-
-Reservation Control::reserve_disk(std::span<const NodeId> replicas, std::uint64_t work) {
-  Duration nearest = Duration::max();
-  for (const NodeId node : replicas)
-    if (find(node) != nullptr) nearest = std::min(nearest, round_trip(node));
-  const auto queue_us = static_cast<std::uint64_t>(disk_.window.time_for(disk_.window.size()) / 1us);
-  // Twice its share, because the other replicas' proposals come to this disk too.
-  if (nearest != Duration::max() && queue_us != 0)
-    work = std::min(work, 2 * work * queue_us / (queue_us + static_cast<std::uint64_t>(nearest / 1us)));
-  Reservation reservation(work);
-  reservation.add(disk_.window);
-  return reservation;
 }
 
 bool Control::lags(NodeId node, Instant now) const {
