@@ -101,6 +101,9 @@ class Sockets:
         while self.inbox:
             self._dispatcher.start(self.inbox.popleft(), time.monotonic())
         self._apply_effects(now)
+        if (sent := time.monotonic()) > now + 10 * TICK:  # the nodes' time to answer begins when the requests leave
+            for connection in self._connections.values():
+                connection.node.last_progress = sent
         self.polls += 1
         self._updating = False
 
