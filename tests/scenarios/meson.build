@@ -96,3 +96,7 @@ foreach name, seed : {
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
+
+# A node with SQLite exits because its database cannot grow.
+test('SQLite does not exit on a full disk', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
+  args: ['--seed', '1799113000338', '--engine', 'sqlite', '--ring-changes', 'always', '--backups', '--data-model'])
