@@ -123,6 +123,13 @@ TEST_CASE("a node starts on a full disk although another program takes all space
   }
 }
 
+TEST_CASE("the reserve survives a power loss, so a node starts on a disk that has filled up meanwhile") {
+  Full disk(1'000'000);
+  disk.machine.mount().lose_power(Fate::nothing_survives());
+  disk.machine.mount().capacity = disk.machine.mount().files().bytes();
+  disk.restart();
+}
+
 TEST_CASE("a node that stops on a full disk keeps its reserve for the next start") {
   Full disk(100'000);
   disk.fill(900);

@@ -179,7 +179,7 @@ struct Mount::Registration {
     const bool creates = !id && (flags & SQLITE_OPEN_CREATE) != 0;
     if (!id && !creates) return SQLITE_CANTOPEN;
     if (creates) id = mount.files_.create(path);
-    constexpr int log = SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL;
+    constexpr int log = SQLITE_OPEN_WAL | SQLITE_OPEN_MAIN_JOURNAL | SQLITE_OPEN_SUPER_JOURNAL;
     new (face) OpenFile{.face = {.pMethods = &OpenFile::methods},
                         .mount = &mount,
                         .id = *id,

@@ -46,8 +46,7 @@ class ReserveFile final : public ResizableFile {
     return resized(!memory_ || file()->pMethods->xTruncate(file(), static_cast<sqlite3_int64>(bytes)) == SQLITE_OK);
   }
 
-  /// Skips the sync: this reserve grows during commits, which would have to wait for it.
-  Result<> sync() override { return {}; }
+  Result<> sync() override { return resized(file()->pMethods->xSync(file(), SQLITE_SYNC_NORMAL) == SQLITE_OK); }
 
  private:
   static Result<> resized(bool done) {
