@@ -14,7 +14,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent.parent
 # The runner derives the first from the absence of others. The rest are properties of a test.
 NOT_IN_MESON = {"quick"}
-NOT_SELECTABLE = {"prerelease", "known_fault"}
+NOT_SELECTABLE = {"prerelease", "known_fault", "long"}
 
 
 def idle_files() -> list[str]:

@@ -22,7 +22,7 @@ foreach release, tests : releases
     suites = ['released', 'system']
     if name in tests['live']
       settings += {'PREPARE': 'RELEASE=@0@ tests/released/programs.py'.format(release)}
-      suites = release in first_and_latest ? suites + 'deep' : ['released', 'prerelease']
+      suites = release in first_and_latest ? suites + ['deep', 'long'] : ['released', 'prerelease']
     endif
     test('released @0@ @1@'.format(release, name.replace('_', ' ')), python,
       args: name in crossings ? [files('../system/crossings_test.py'), crossings[name]] : files(name + '_test.py'),

@@ -127,7 +127,9 @@ class RollingUpgrade(two_releases.TwoReleases):
         self.begin("all keys are listed through each node")
         for node in self.members:
             self.scan(node)
-        self.half_way = self.kvcli(TODAY, self.members[0], "status")
+        # A busy machine can overload the nodes for a moment, which the status shows for ten seconds.
+        self.half_way = two_releases.harness.wait_until(lambda: self.kvcli(TODAY, self.members[0], "status"),
+                                                        "all is well", every=1, tolerate=AssertionError)
         self.assertIn("An upgrade is half done", self.half_way)
 
     def upgrade_and_go_back(self, size):

@@ -1,6 +1,7 @@
 """Builds what the tests need, and tells which of them can start."""
 
 import asyncio
+import contextlib
 import json
 import os
 import subprocess
@@ -50,8 +51,8 @@ class Builder:
     def has_built(self, test: Test) -> bool:
         return self.stale_targets.isdisjoint(test.targets) and test.preparation not in self.preparations
 
-    async def run(self) -> None:
-        """Builds everything, or stops at the first error."""
+    async def run(self, deadline: float) -> None:
+        """Builds everything, or stops at the first error. Abandons the preparations at the monotonic deadline."""
         begun = time.monotonic()
         if self.steps:
             self.console.print(f"test: compiling in {self.steps} steps")
@@ -60,7 +61,8 @@ class Builder:
                 await self.compile(targets)
         while self.preparations and not self.failed:
             self.on_progress()
-            await self.prepare(self.preparations[0])
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self.prepare(self.preparations[0]), deadline - time.monotonic())
             del self.preparations[0]
         self.seconds = time.monotonic() - begun
         self.finished = True

@@ -21,6 +21,11 @@ class Test:
     exclusive: bool  # runs while nothing else does
 
     @property
+    def is_long(self) -> bool:
+        """Returns whether a run with a time limit may skip the test."""
+        return "long" in self.suites
+
+    @property
     def preparation(self) -> str | None:
         """Returns the shell command that builds what the test needs from outside this build, if any."""
         return self.environment.get("PREPARE")

@@ -4,10 +4,12 @@
     run.py BUILD SUITE...
 
 `meson test` would build everything first. tools/test installs, configures, and then calls this.
+If $TIME_LIMIT is set, the tests of the suite `long` go last, and none of them starts after so many seconds.
 """
 
 import asyncio
 import fcntl
+import math
 import os
 import signal
 import subprocess
@@ -27,8 +29,11 @@ LINES_OF_A_FAILURE = 100
 
 
 class Scheduler:
-    def __init__(self, build: Path, tests: list[Test]) -> None:
+    def __init__(self, build: Path, tests: list[Test], deadline: float) -> None:
+        if deadline != math.inf:
+            tests = sorted(tests, key=lambda test: test.is_long)
         self.build = build
+        self.deadline = deadline
         self.console = Console()
         self.changed = asyncio.Event()
         self.builder = Builder(build, tests, self.console, self.changed.set)
@@ -47,7 +52,7 @@ class Scheduler:
     async def run(self) -> None:
         """Returns when all tests have run, or the build has failed and the running tests have ended."""
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self.builder.run())
+            tasks.create_task(self.builder.run(self.deadline))
             while self.waiting and not self.builder.failed:
                 if test := next(filter(self.can_start, self.waiting), None):
                     self.waiting.remove(test)
@@ -61,7 +66,10 @@ class Scheduler:
             self.results.append(Result("the build", f"{len(self.waiting)} tests did not run", 0, []))
 
     async def run_and_report(self, test: Test) -> None:
-        result = await run_test(self.build, test)
+        if test.is_long and time.monotonic() >= self.deadline:
+            result = Result(test.name, "skipped", 0, ["the time limit has passed"])
+        else:
+            result = await run_test(self.build, test)
         self.results.append(result)
         self.running.remove(test)
         self.console.show_running([test.name for test in self.running])
@@ -85,6 +93,10 @@ async def until_signalled(scheduler: Scheduler) -> None:
 
 def main(build: Path, suites: list[str]) -> int:
     begun = time.monotonic()
+    try:
+        deadline = begun + float(os.environ.pop("TIME_LIMIT", "") or math.inf)
+    except ValueError:
+        sys.exit("test: TIME_LIMIT must be a number of seconds")
     report = build / "test-logs" / f"{'-'.join(suites)}.json"
     report.parent.mkdir(exist_ok=True)
     lock = os.open(build / "test-logs/lock", os.O_CREAT | os.O_RDWR)  # held until this process ends
@@ -98,7 +110,7 @@ def main(build: Path, suites: list[str]) -> int:
     if configured.returncode != 0:
         sys.exit(configured.stdout + configured.stderr)
     try:
-        scheduler = Scheduler(build, select(read_tests(build), suites))
+        scheduler = Scheduler(build, select(read_tests(build), suites), deadline)
     except LookupError as error:
         sys.exit(f"test: {error}")
     except subprocess.CalledProcessError as error:

@@ -25,6 +25,7 @@ deep_system_test = {
   'depends': [kvnode, kvcli, kvbench, kvcheck, kvnode_planted, otherbench, starling_lib, pages, example, sessions, loader,
               counter, fault_driver, steady_writer, call_costs],
 }
+long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
 foreach priority, subjects : {
   '2': ['package', 'chaos', 'chaos_checked', 'chart', 'library'],
   '1': ['change_commands', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
@@ -41,14 +42,14 @@ foreach priority, subjects : {
 }
   foreach name : subjects
     test('system ' + name.replace('_', ' '), python, args: files(name + '_test.py'), priority: priority.to_int(),
-      kwargs: deep_system_test)
+      kwargs: priority == '0' ? deep_system_test : long_system_test)
   endforeach
 endforeach
 
 # Sloppy writes have a fallback node only among four. The upgrade is in tests/released. Each of the two runs four clusters
 # at a time, so their priorities keep them apart.
 crossings = [files('crossings_test.py'), '--without', 'upgrade']
-test('system crossings of four nodes', python, args: [crossings, '--nodes', '4'], priority: 2, kwargs: deep_system_test)
+test('system crossings of four nodes', python, args: [crossings, '--nodes', '4'], priority: 2, kwargs: long_system_test)
 test('system crossings', python, args: crossings, priority: 1, kwargs: deep_system_test)
 
 # It measures latencies, so it has the machine for itself.
@@ -56,7 +57,7 @@ test('system hostile clients', python, args: files('hostile_clients_test.py'), i
   kwargs: deep_system_test + {'suite': ['system', 'measuring', 'deep'], 'depends': [kvnode, kvcli]})
 
 # These use clang's build with the sanitizers, and make it if it is missing.
-sanitized_test = {'env': {'PREPARE': 'tests/system/sanitized --build'}, 'suite': ['sanitizers', 'deep'], 'timeout': 3600}
+sanitized_test = {'env': {'PREPARE': 'tests/system/sanitized --build'}, 'suite': ['sanitizers', 'deep', 'long'], 'timeout': 3600}
 foreach module : ['wire', 'gateway', 'storage', 'redis']
   test('unit @0@ with sanitizers'.format(module), find_program('sanitized'), args: module, kwargs: sanitized_test)
 endforeach

@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+import unittest.mock
 
 RUN = pathlib.Path(__file__).resolve().parents[2] / "runner/run.py"
 PATIENCE = 120
@@ -105,6 +106,14 @@ class Runner(unittest.TestCase):
                             env="{'PREPARE': 'sleep 0.5; touch ready'}"),
                        test("slow", "sleep 1; touch slow"))
         self.run_suites("quick")
+
+    def test_a_time_limit_skips_only_long_tests_and_ends_their_preparations(self):
+        self.configure(test("unprepared", "false", suite="'long'", env="{'PREPARE': 'sleep 600'}"),
+                       test("in time", "true", suite="'long'"), test("required", "true", is_parallel="false"))
+        for limit, counts in ("0", "1 passed, 0 failed, 2 skipped"), ("10", "2 passed, 0 failed, 1 skipped"):
+            with unittest.mock.patch.dict("os.environ", TIME_LIMIT=limit):
+                self.assertIn("skipped: unprepared: the time limit has passed", output := self.run_suites("quick"))
+            self.assertIn(counts, output)
 
     def test_an_interruption_stops_the_tests_and_the_build(self):
         waits = "echo $$ >{0}.new; mv {0}.new {0}.pid; exec sleep 600"
