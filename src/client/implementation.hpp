@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/transfer_time.hpp"
 #include "client/answer.hpp"
 #include "client/background.hpp"
 #include "client/cluster_view.hpp"
@@ -100,7 +101,7 @@ struct Client::Impl {
     }
     if (method.effect != Effect::once)  // leaves time for a failover
       call->attempt_timeout = std::min(call->attempt_timeout, Duration(background.options().attempt_timeout) +
-                                                                  time_to_carry(call->request.params().size()));
+                                                                  transfer_time(call->request.params().size()));
     call->stop = options.stop;
     return call;
   }

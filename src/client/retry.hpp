@@ -24,11 +24,6 @@ bool may_be_overload(api::ErrorCode code);
 /// not come back in step. It is at least the time that the node has asked for.
 Duration pause_before_retry(const api::Error& error, std::uint32_t attempts, Random& random);
 
-/// Returns the time that an attempt gets for the size of its request: a second for each megabyte of a large one.
-inline Duration time_to_carry(std::size_t bytes) {
-  return bytes > std::size_t{64} * 1024 ? static_cast<Duration::rep>(bytes / 1000) * 1ms : 0ms;
-}
-
 /// What the caller is told at the end: a write that was in doubt once stays in doubt, whatever a
 /// later attempt was told.
 api::Error final_error(api::Error last, bool was_in_doubt);

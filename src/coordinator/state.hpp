@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/transfer_time.hpp"
 #include "causal/compressed.hpp"
 #include "coordinator/coordinator.hpp"
 #include "coordinator/hybrid_clock.hpp"
@@ -50,17 +51,11 @@ class Coordinator::State {
   std::optional<Instant> admit(port::ClientToken client, std::size_t bytes, std::optional<Duration> timeout,
                                Instant now, port::Outbox& out) const {
     const auto admitted = requests.admit(bytes, out);
-    const auto deadline = admitted ? deadline_of(timeout.value_or(default_timeout(bytes)), config, now)
+    const auto deadline = admitted ? deadline_of(timeout.value_or(timeout_for_size(config.timeout, bytes)), config, now)
                                    : std::unexpected(admitted.error());
     if (deadline) return *deadline;
     refuse(client, deadline.error(), out);
     return std::nullopt;
-  }
-
-  /// Gives a large value time to cross a link of 8 Mbit/s.
-  Duration default_timeout(std::size_t bytes) const {
-    return std::min(config.timeout + 1ms * static_cast<std::int64_t>(bytes / 1000),
-                    std::max(config.timeout, config.timeout_max));
   }
 
   /// Compresses the value of a Write or a sibling as it enters the cluster, if it is `allowed` and the key's bucket

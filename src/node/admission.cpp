@@ -1,5 +1,7 @@
 #include "node/admission.hpp"
 
+#include "base/transfer_time.hpp"
+
 namespace starling::node {
 namespace {
 
@@ -9,10 +11,18 @@ concept DataRequest = port::OneOf<T, port::GetRequest, port::PutRequest, port::T
                                   port::QueryRequest, port::AtomicRequest, port::BackupScanRequest,
                                   port::BackupGetRequest, port::RestoreRequest, port::RewindRequest>;
 
+template <DataRequest T>
+Duration timeout_of(const T& request, Duration default_timeout) {
+  std::size_t bytes = 0;
+  if constexpr (std::same_as<T, port::PutRequest>) bytes = request.value.size();
+  if constexpr (std::same_as<T, port::AtomicRequest>) bytes = request.operation.value.size();
+  return request.timeout.value_or(timeout_for_size(default_timeout, bytes));
+}
+
 /// Counts a wait as time in transit, like the gateway.
 template <DataRequest T>
 void add_wait(T& request, Duration waited, Duration default_timeout) {
-  request.timeout = std::max<Duration>(request.timeout.value_or(default_timeout) - waited, 1ms);
+  request.timeout = std::max<Duration>(timeout_of(request, default_timeout) - waited, 1ms);
   const auto waited_ms = static_cast<std::uint64_t>(waited / 1ms);
   if constexpr (requires { request.delay_ms; }) request.delay_ms += waited_ms;
   if constexpr (std::same_as<T, port::AtomicRequest>)
@@ -64,7 +74,7 @@ void hold(port::ClientAsked&& asked, Duration default_timeout, flow::Control& fl
   Duration timeout = default_timeout;
   std::visit(
       [&]<class T>(const T& request) {
-        if constexpr (DataRequest<T>) timeout = std::clamp<Duration>(request.timeout.value_or(timeout), 1ms, 1min);
+        if constexpr (DataRequest<T>) timeout = std::clamp<Duration>(timeout_of(request, timeout), 1ms, 1min);
       },
       asked.request);
   auto then = [asked = std::move(asked), resume = std::move(resume), &flow, default_timeout, now](

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/transfer_time.hpp"
 #include "node/lone_cluster.hpp"
 #include "node/report/agreement.hpp"
 #include "node/report/change_status.hpp"
@@ -66,7 +67,7 @@ std::vector<port::MemberInfo> InquiryDispatch::members() const {
 }
 
 void InquiryDispatch::operator()(port::AtomicRequest&& request) {
-  if (!request.timeout) request.timeout = rooms.config.timeout;
+  if (!request.timeout) request.timeout = timeout_for_size(rooms.config.timeout, request.operation.value.size());
   if (serves()) rooms.cluster->atomic.on_client(client, std::move(request), rooms.cluster->serving(now), out);
 }
 

@@ -85,5 +85,19 @@ TEST_CASE("load: an atomic write that takes seconds to cross a link is sent once
   CHECK(world.network().counts().bytes - before < 3 * bytes);
 }
 
+TEST_CASE("load: the default timeout of an atomic write grows with its size") {
+  Scene scene(1, 3, {}, EngineKind::memory);
+  World& world = scene.world;
+  world.run_for(5s);
+  limit_links(world, 800'000);
+  const ring::Key key = ring::Key::make_atomic("", "large").value();
+  for (HostIndex host = 0; host < world.hosts(); ++host) {
+    const auto reply =
+        world.ask(host, port::AtomicRequest{key, {wire::AtomicOperation::Kind::put, noise(1'000'000, world)}});
+    CHECK(std::holds_alternative<port::AtomicReply>(reply.value()));
+    world.run_for(5s);
+  }
+}
+
 }  // namespace
 }  // namespace starling::sim

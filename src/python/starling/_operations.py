@@ -54,9 +54,9 @@ class _Budget:
         self.attempt = min(self.left, self.attempt)
 
     def carry(self, size: int) -> None:
-        """Gives each attempt a second for each megabyte of a large value."""
+        """Gives each attempt with a large value a second more, and one for each megabyte."""
         if size > 64 * 1024:
-            self.attempt = min(self.left, self.attempt + size // 1000 / 1000)
+            self.attempt = min(self.left, self.attempt + 1 + size // 1000 / 1000)
 
     @property
     def node_ms(self) -> int:
@@ -108,6 +108,7 @@ class Operations:
     def request(self, method: str, /, *params: object, **options: object) -> Steps[Any]:
         """Runs a method of the table, and returns its result."""
         budget = self._budget()
+        budget.carry(sum(len(param) for param in params if isinstance(param, bytes)))
         return self._request(self.build(method, budget.node_ms, *params, **options), budget)
 
     def wait(self, request: Request, seconds: float) -> Steps[Any]:
@@ -280,6 +281,7 @@ class Operations:
     def _write_all(self, values: Mapping[K, Optional[bytes]], contexts: Mapping[K, bytes], failed: Dict[K, Error],
                    ) -> Steps[Dict[K, Written]]:
         budget = self._budget()
+        budget.carry(max((len(values[key] or b"") for key in contexts), default=0))
         requests = {key: self._write_request(to_bytes(key), values[key], context, budget)
                     for key, context in contexts.items()}
         return (yield from self._request_all(requests, failed, protocol.written_of, budget))

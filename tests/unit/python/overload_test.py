@@ -68,9 +68,12 @@ class Overload(unittest.TestCase):
         self.assertEqual(seen.count(seen[99]), 2)
 
     def test_large_value_gets_time_by_its_size(self):
-        cluster = FakeCluster(lambda *_: WRITTEN)
-        cluster.run(cluster.ops.put("k", bytes(2_000_000), None))
-        self.assertEqual(cluster.requests[-1][2][-1]["timeout_ms"], 3150)
+        cluster, value = FakeCluster(lambda *_: WRITTEN), bytes(1_000_000)
+        cluster.features = [*cluster.features, "atomic.get"]
+        for write in (cluster.ops.put("k", value, None), cluster.ops.mput({"k": value}, {"k": None}),
+                      cluster.ops.request("atomic.put", b"k", value)):
+            cluster.run(write)
+            self.assertEqual(cluster.requests[-1][2][-1]["timeout_ms"], 3150)
 
 
 if __name__ == "__main__":
