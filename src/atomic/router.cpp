@@ -28,6 +28,13 @@ std::size_t bytes_of(const port::AtomicRequest& request) {
   return request.key.bytes.size() + request.operation.value.size() + request.operation.receipts.size();
 }
 
+/// Returns how long a proposer may be silent because of the request's size. A second proposer would duel with the
+/// first, and each of their rounds sends the value again.
+Duration transfer_allowance(const port::AtomicRequest& request) {
+  constexpr Duration per_byte = 15us;
+  return std::min(per_byte * static_cast<Duration::rep>(bytes_of(request)), *request.timeout / 2);
+}
+
 bool seems_down(NodeId node, const port::View& view) {
   return view.peers.suspected(node) || (view.flow != nullptr && view.flow->hangs(node, view.now));
 }
@@ -225,7 +232,8 @@ bool Router::should_move(const Route& route, Step& step) {
     return false;
   const NodeId next = choose_proposer(route.request.key, {route.proposer}, step);
   if (!next) return false;
-  if (seems_down(route.proposer, view)) return true;
+  if (seems_down(route.proposer, view))
+    return view.peers.suspected(route.proposer) || view.now >= route.since + transfer_allowance(route.request);
   if (is_write(route.request.operation)) return false;  // that would risk a duel, and an answer in doubt
   const Duration round_trip =
       view.flow != nullptr ? std::max(view.flow->round_trip(route.proposer), view.flow->round_trip(next)) : Duration();
