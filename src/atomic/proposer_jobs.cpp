@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "atomic/proposer.hpp"
+#include "base/planted.hpp"
 
 namespace starling::atomic {
 
@@ -98,7 +99,7 @@ void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
 }
 
 void Proposer::shed_late(Instance& instance, Step& step) {
-  if (instance.queue.size() <= kept_jobs) return;
+  if (instance.queue.size() <= kept_jobs || planted(Bug::hot_key_not_limited)) return;
   // Each write adds a receipt to the row, so a long queue makes the next rounds slower still. Round trips do not grow.
   Duration round_trip{};
   for (const NodeId node : step.view.ring.preference_list(step.partition_of(instance.key)))
@@ -114,7 +115,7 @@ void Proposer::shed_late(Instance& instance, Step& step) {
     const Duration waited = step.view.now - job.arrived, left = job.deadline - step.view.now;
     if (surplus == 0 || left >= std::max(needed, is_long ? waited : Duration())) return false;
     --surplus;
-    step.out.notice(port::NoticeKind::request_overloaded);
+    if (step.view.flow != nullptr) step.view.flow->refuse(1, {flow::Resource::key, {}, step.view.now}, {}, step.out);
     return true;
   });
 }
@@ -188,6 +189,7 @@ void Proposer::on_peer_lost(NodeId peer, Step& step) {
 bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
   const Tally& tally = round.tally;
   if (step.view.flow == nullptr || round.sweep || round.outbid || tally.won()) return false;
+  if (planted(Bug::round_sent_twice)) return false;
   if (!tally.agreed(step.self))
     return !step.view.flow->disk().window.is_stalled(step.view.now) && tally.unasked(step.self);
   return std::ranges::all_of(tally.voters(), [&](NodeId node) {

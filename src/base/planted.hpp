@@ -182,6 +182,11 @@ enum class Bug : std::uint8_t {
   late_request_kept,
   page_asked_twice,
   hung_replica_awaited,
+  hot_key_not_limited,
+  slow_disk_called_hung,
+  replies_not_limited,
+  small_reads_not_limited,
+  round_sent_twice,
 };
 
 #ifdef STARLING_PLANTED_BUGS

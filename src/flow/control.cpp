@@ -10,16 +10,12 @@ namespace {
 constexpr std::uint64_t KiB = 1024;
 constexpr Window::Limits loop_limits{.min = 8, .initial = 256, .max = 16'384, .delay = 25ms, .base_max = 25ms};
 constexpr Window::Limits disk_limits{.min = 32 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 50ms};
-constexpr Window::Limits peer_limits{.min = 16 * KiB, .initial = 256 * KiB, .max = 32 * KiB * KiB, .delay = 100ms};
 
 /// How soon late work is refused. The timer runs only while something waits.
 constexpr Duration shed_period = 20ms;
 /// The other timers are the marks of the event loop.
 constexpr port::Ticket shed_timer{port::Room::flow, 0};
-constexpr Duration mark_period = 1s;
 constexpr Duration probe_period = 50ms;
-constexpr Duration lag_max = 500ms;
-constexpr Duration read_delay_max = 300ms;
 constexpr Duration slow_link_period = 10s;
 constexpr Duration overload_shown_for = 10s;
 constexpr Duration overload_logged_after = 1min;  ///< without a refusal
@@ -35,6 +31,7 @@ Cause cause_of(Resource resource) {
     case Resource::cpu: return {shed_for_cpu, "the CPU of the coordinating node"};
     case Resource::disk: return {shed_for_disk, "the disk of the coordinating node"};
     case Resource::link: return {shed_for_link, "the link to a replica"};
+    case Resource::key: return {shed_for_key, "one atomic key"};
     case Resource::replica: break;
   }
   return {shed_for_replica, "the disk of another replica"};
@@ -46,8 +43,6 @@ bool serves_requests(port::Ticket ticket) {
 }
 
 }  // namespace
-
-Control::Peer::Peer() : link(Resource::link, peer_limits), replica(Resource::replica, peer_limits) {}
 
 Control::Control(NodeId self) : self_(self), loop_(Resource::cpu, loop_limits), disk_(Resource::disk, disk_limits) {}
 
@@ -135,7 +130,7 @@ bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant
   if (!peer.measured) return false;
 
   const bool background = is_background(send.message);
-  const bool is_reply = !background && send.deadline != Instant();
+  const bool is_reply = !background && send.deadline != Instant() && !planted(Bug::replies_not_limited);
   const bool may_pass = background ? peer.link.admit_background(work, now) : !is_reply || peer.link.admits_request(now);
   if (may_pass) {
     add_load(to, peer, work, now, out);
@@ -160,17 +155,15 @@ void Control::add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, p
   Window& link = peer.link.window;
   link.on_sent(work);
   peer.replica.window.on_sent(work);
-  const bool is_outdated = !link.has_mark() && (link.done() == 0 || now >= link.marked_at() + mark_period);
+  const bool is_outdated = !link.has_mark() && (link.done() == 0 || now >= link.marked_at() + Peer::mark_period);
   // Requests for reads are small, and would fill a narrow link long before they fill its initial window.
   const bool is_busy = link.unmarked() >= 4 * KiB && now >= link.marked_at() + probe_period;
   if (link.wants_mark() || peer.replica.window.wants_mark() || is_outdated || is_busy) send_mark(to, peer, now, out);
 }
 
 void Control::send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out) {
-  peer.link.window.mark(++last_mark_, now);
-  peer.replica.window.mark(last_mark_, now);
-  peer.marks.emplace_back(last_mark_, now);
-  if (peer.link.window.backlog_age(now) >= peer_limits.delay) slow_link_until_ = now + slow_link_period;
+  peer.mark(++last_mark_, now);
+  if (peer.link.window.backlog_age(now) >= Peer::limits.delay) slow_link_until_ = now + slow_link_period;
   out.send(to, wire::FlowMark{last_mark_});
 }
 
@@ -188,16 +181,7 @@ void Control::on_message(NodeId from, const wire::FlowMark& mark, Instant now, p
 void Control::on_message(NodeId from, const wire::FlowAck& ack, Instant now) {
   const auto found = peers_.find(from);
   if (found == peers_.end()) return;
-  Peer& peer = found->second;
-  peer.link.window.on_reached(ack.number, now);
-  peer.replica.window.set_base_max(peer.link.window.base());  // the rest is the queue of its disk
-  if (ack.stored) peer.replica.window.on_reached(ack.number, now);
-  for (; !peer.marks.empty() && peer.marks.front().first <= ack.number; peer.marks.pop_front()) {
-    peer.heard_to = peer.marks.front().second;
-    peer.acked_at = now;
-    if (now - peer.heard_to >= peer_limits.delay) slow_link_until_ = now + slow_link_period;
-    if (ack.busy || now >= peer.heard_to + lag_max + peer.link.window.base()) peer.busy_at = now;
-  }
+  if (found->second.on_ack(ack, now) >= Peer::limits.delay) slow_link_until_ = now + slow_link_period;
   peers_changed_ = true;
 }
 
@@ -205,10 +189,7 @@ void Control::on_peer_lost(NodeId node) {
   disk_.drop_from(node);
   const auto found = peers_.find(node);
   if (found == peers_.end()) return;
-  Peer& peer = found->second;
-  peer.link = Gate(Resource::link, peer_limits);
-  peer.replica.window.reset();
-  peer.marks.clear();
+  found->second.reset();
   peers_changed_ = true;
 }
 
@@ -221,7 +202,8 @@ void Control::poll(const port::View& view, port::Outbox& out) {
     peer.link.window.poll(view.now);
     peer.replica.window.poll(view.now);
     // A mark can be lost with a connection that was replaced.
-    if (hangs(node, view.now) && view.peers.reachable(node) && view.now >= peer.link.window.marked_at() + mark_period)
+    if (hangs(node, view.now) && view.peers.reachable(node) &&
+        view.now >= peer.link.window.marked_at() + Peer::mark_period)
       send_mark(node, peer, view.now, out);
   }
   peers_changed_ = true;
@@ -305,8 +287,8 @@ Result<> Control::admit_read(std::span<const NodeId> nodes, std::size_t needed, 
   const auto can_answer = [&](NodeId node) { return view.peers.reachable(node) && !is_saturated(node, view.now); };
   if (saturated == nodes.end() || std::cmp_greater_equal(std::ranges::count_if(nodes, can_answer), needed)) return {};
   // A single silent peer may have hung, and the read will then go to another.
-  if (nodes.size() == 1 && queue_delay(*saturated, view.now) < peer_limits.delay) return {};
-  return std::unexpected(refuse(1, {Resource::link, *saturated, view.now}, lag_max / 2, out));
+  if (nodes.size() == 1 && ask(*saturated, &Peer::queue_delay, view.now) < Peer::limits.delay) return {};
+  return std::unexpected(refuse(1, {Resource::link, *saturated, view.now}, Peer::lag_max / 2, out));
 }
 
 Error Control::refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out) {
@@ -328,7 +310,7 @@ Error Control::refuse(std::size_t count, Overload overload, Duration retry_after
 
 // --- Questions ---
 
-const Control::Peer* Control::find(NodeId peer) const {
+const Peer* Control::find(NodeId peer) const {
   const auto found = peers_.find(peer);
   return found != peers_.end() && found->second.measured ? &found->second : nullptr;
 }
@@ -338,45 +320,11 @@ Gate* Control::replica(NodeId peer) {
   return found != peers_.end() && found->second.measured ? &found->second.replica : nullptr;
 }
 
-bool Control::lags(NodeId node, Instant now) const {
-  const Peer* peer = find(node);
-  if (peer == nullptr || planted(Bug::link_not_limited)) return false;
-  const Window& window = peer->replica.window;
-  return window.in_flight() > window.size() &&
-         (window.is_stalled(now) || window.time_for(window.in_flight()) > window.base() + lag_max);
-}
-
-bool Control::hangs(NodeId node, Instant now) const {
-  const Peer* peer = find(node);
-  return peer != nullptr && peer->replica.window.is_stalled(now) && !planted(Bug::hung_replica_awaited);
-}
-
-bool Control::is_congested(NodeId node, Instant now) const {
-  const Peer* peer = find(node);
-  return peer != nullptr && peer->replica.window.backlog_age(now) >= lag_max;
-}
-
-bool Control::is_saturated(NodeId node, Instant now) const {
-  constexpr std::size_t marks_min = 4;  // one large message has one mark, and says little about the rate
-  const Peer* peer = find(node);
-  if (peer == nullptr || peer->marks.size() < marks_min) return false;
-  const Window& link = peer->link.window;
-  if (std::max(queue_delay(node, now), link.backlog_age(now) - link.base()) < peer_limits.delay) return false;
-  const Duration predicted = link.time_for(link.in_flight());
-  return predicted == Duration() || predicted > link.base() + std::max(link.base(), read_delay_max);
-}
-
-Duration Control::queue_delay(NodeId node, Instant now) const {
-  const Peer* peer = find(node);
-  if (peer == nullptr || now >= peer->acked_at + mark_period) return {};
-  return std::clamp<Duration>(peer->acked_at - peer->heard_to - peer->link.window.base(), {}, lag_max);
-}
-
 Duration Control::hedge_backoff(std::span<const NodeId> replicas, Instant now) const {
-  Duration shortest = lag_max;
+  Duration shortest = Peer::lag_max;
   for (const NodeId node : replicas)
-    if (node != self_) shortest = std::min(shortest, queue_delay(node, now));
-  return shortest < peer_limits.delay ? Duration() : lag_max + shortest;
+    if (node != self_) shortest = std::min(shortest, ask(node, &Peer::queue_delay, now));
+  return shortest < Peer::limits.delay ? Duration() : Peer::lag_max + shortest;
 }
 
 void Control::probe(NodeId node, Instant now, port::Outbox& out) {
@@ -401,8 +349,8 @@ bool Control::is_overdue(NodeId node, Instant asked, Duration timeout, Instant n
   Peer& peer = peers_.at(node);
   if (!peer.link.empty() || has_disk_backlog(now)) peer.busy_at = now;
   const Instant deadline = std::max(asked, peer.busy_at) + timeout;
-  if (now >= deadline && peer.heard_to < deadline && !peer.link.window.has_mark()) send_mark(node, peer, now, out);
-  return peer.heard_to >= deadline;
+  if (now >= deadline && peer.heard_to() < deadline && !peer.link.window.has_mark()) send_mark(node, peer, now, out);
+  return peer.heard_to() >= deadline;
 }
 
 std::optional<Control::Overload> Control::overload(Instant now) const {

@@ -8,6 +8,7 @@
 #include <span>
 
 #include "flow/gate.hpp"
+#include "flow/peer.hpp"
 #include "flow/read_backlog.hpp"
 #include "flow/work.hpp"
 #include "port/event.hpp"
@@ -86,15 +87,11 @@ class Control {
   /// reserves: the disk does other work meanwhile.
   Reservation reserve_disk(std::span<const NodeId> replicas, std::uint64_t work);
 
-  /// Returns whether the peer is so far behind that writes which can do without it should leave it a hint.
-  bool lags(NodeId peer, Instant now) const;
-  /// Returns whether the peer, or its disk, has left a mark unanswered for long.
-  bool hangs(NodeId peer, Instant now) const;
-  /// Returns whether messages of a while ago still wait for the link or for the peer's disk, so that a repeated one
-  /// would only queue behind them.
-  bool is_congested(NodeId peer, Instant now) const;
-  /// Returns whether many messages fill the link, so that a further read would wait too long.
-  bool is_saturated(NodeId peer, Instant now) const;
+  /// These act as the functions of Peer, and return false for a node that is not measured.
+  bool lags(NodeId peer, Instant now) const { return ask(peer, &Peer::lags, now); }
+  bool hangs(NodeId peer, Instant now) const { return ask(peer, &Peer::hangs, now); }
+  bool is_congested(NodeId peer, Instant now) const { return ask(peer, &Peer::is_congested, now); }
+  bool is_saturated(NodeId peer, Instant now) const { return ask(peer, &Peer::is_saturated, now); }
   /// Returns zero unless the links to all these replicas have queues, where a hedged read would only add to the load.
   Duration hedge_backoff(std::span<const NodeId> replicas, Instant now) const;
   /// Returns whether any link has lately been slow. If not, reads need not ask the last two questions.
@@ -114,22 +111,13 @@ class Control {
     NodeId peer;  ///< of a link or a replica
     Instant at;
   };
+  /// Records that so many requests are refused, and returns their error.
+  Error refuse(std::size_t count, Overload overload, Duration retry_after, port::Outbox& out);
   /// Returns the cause of the last refusal of a request, if that was in the last ten seconds.
   std::optional<Overload> overload(Instant now) const;
   bool idle() const { return loop_.empty() && disk_.empty(); }
 
  private:
-  struct Peer {
-    Peer();
-    Gate link;
-    Gate replica;
-    bool measured{};                                      ///< it answers marks
-    Instant busy_at;                                      ///< background data was last known to wait at either end
-    Instant heard_to;                                     ///< all that was sent until then has arrived
-    std::deque<std::pair<std::uint64_t, Instant>> marks;  ///< unanswered ones, with their times
-    Instant acked_at;                                     ///< when the link last answered a mark
-  };
-
   struct DiskMark {
     port::Ticket ticket;
     std::uint64_t number{};
@@ -137,8 +125,11 @@ class Control {
   };
 
   const Peer* find(NodeId peer) const;
-  /// Returns how long messages to the peer have lately waited in the link's queues, up to half a second.
-  Duration queue_delay(NodeId peer, Instant now) const;
+  template <class Answer>
+  Answer ask(NodeId node, Answer (Peer::*question)(Instant) const, Instant now) const {
+    const Peer* peer = find(node);
+    return peer != nullptr ? (peer->*question)(now) : Answer();
+  }
   /// These return whether they have taken the effect.
   bool account(const port::Store& store, Instant now, port::Outbox& out);
   bool account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out);
@@ -147,8 +138,6 @@ class Control {
   void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
   bool release(Gate& gate, const port::View& view, port::Outbox& out);
   void shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out);
-  /// Records that so many requests are refused, and returns their error.
-  Error refuse(std::size_t count, Overload overload, Duration retry_after, port::Outbox& out);
   Error refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out);
   bool has_disk_backlog(Instant now) const { return disk_.has_background() && !disk_.window.is_stalled(now); }
 

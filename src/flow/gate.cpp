@@ -58,9 +58,10 @@ void Gate::hold_request(Waiter waiter, Instant arrived, Instant deadline, Instan
     backlog_began_ = served_since_ = now;
     served_ = 0;
   }
-  // A large write also passes the replicas' queues, behind others like it.
-  const Duration service =
-      std::max((deadline - arrived) / 2, 4 * window.time_for(waiter.work - std::min(waiter.work, window.size())));
+  // A write that is larger than the window passes two disks, each time with one like it from each of three replicas.
+  // The rate alone would overestimate that by far if it was measured on small writes.
+  const Duration per_write = std::min(window.time_for(waiter.work), window.longest_pause());
+  const Duration service = std::max((deadline - arrived) / 2, waiter.work > window.size() ? 6 * per_write : Duration());
   const Instant latest = planted(Bug::late_request_kept) ? deadline : deadline - service;
   requests_.emplace_hint(requests_.end(), latest, Request{std::move(waiter), latest - arrived});
 }

@@ -11,7 +11,8 @@
 
 namespace starling::flow {
 
-enum class Resource : std::uint8_t { cpu, disk, link, replica };
+/// `key` stands for the rounds of an atomic key. Its queue is at the proposer, and has no gate.
+enum class Resource : std::uint8_t { cpu, disk, link, replica, key };
 
 /// Work that waits at a gate. It has had no effect so far.
 struct Waiter {

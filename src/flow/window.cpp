@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/planted.hpp"
+
 namespace starling::flow {
 namespace {
 
@@ -35,7 +37,7 @@ void Window::on_reached(std::uint64_t number, Instant now) {
   const auto mark = std::ranges::lower_bound(marks_, number, {}, &Mark::number);
   if (mark == marks_.end() || mark->number != number) return;
   done_ = mark->offset;
-  longest_pause_ = std::clamp(now - done_at_, longest_pause_, pause_max);
+  if (!planted(Bug::slow_disk_called_hung)) longest_pause_ = std::clamp(now - done_at_, longest_pause_, pause_max);
   done_at_ = now;
   measure(*mark, now);
   marks_.erase(marks_.begin(), std::next(mark));

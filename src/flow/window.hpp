@@ -62,6 +62,8 @@ class Window {
   Duration base() const { return base_.value_or(Duration()); }
   /// Returns how long the resource needs for so much work, or zero while its rate is unknown.
   Duration time_for(std::uint64_t work) const;
+  /// Returns the longest recent time between two signs of progress, up to half a second.
+  Duration longest_pause() const { return longest_pause_; }
   bool has_mark() const { return !marks_.empty(); }
   /// Returns for how long the oldest outstanding mark has waited, or zero.
   Duration backlog_age(Instant now) const { return marks_.empty() ? Duration() : now - marks_.front().at; }

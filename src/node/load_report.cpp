@@ -15,6 +15,7 @@ std::string limit_in_words(const flow::Control::Overload& overload, const Cluste
     case flow::Resource::cpu: return "its CPU";
     case flow::Resource::disk: return "its disk";
     case flow::Resource::link: return "its link to " + peer();
+    case flow::Resource::key: return "the write rate of one atomic key";
     case flow::Resource::replica: break;
   }
   return "the disk of " + peer();

@@ -46,6 +46,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::shed_for_disk: return "shed_for_disk";
     case NoticeKind::shed_for_cpu: return "shed_for_cpu";
     case NoticeKind::shed_for_link: return "shed_for_link";
+    case NoticeKind::shed_for_key: return "shed_for_key";
     case NoticeKind::shed_for_replica: return "shed_for_replica";
     case NoticeKind::read_left_zone: return "read_left_zone";
     case NoticeKind::actor_doubted: return "actor_doubted";

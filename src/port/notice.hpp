@@ -55,6 +55,7 @@ enum class NoticeKind : std::uint8_t {
   shed_for_disk,  ///< these four count the requests that were refused for lack of that resource
   shed_for_cpu,
   shed_for_link,
+  shed_for_key,
   shed_for_replica,
   read_left_zone,  ///< a replica in another zone was asked for more than a digest
   // replica

@@ -214,6 +214,16 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::late_request_kept, "late_request_kept", "a request waits until its deadline", needs_history},
     {Bug::page_asked_twice, "page_asked_twice", "pages have a fixed size and timeout", needs_history},
     {Bug::hung_replica_awaited, "hung_replica_awaited", "a forwarded write waits for a hung replica", needs_history},
+    {Bug::hot_key_not_limited, "hot_key_not_limited",
+     "operations wait for an atomic key however slow its rounds are", needs_history},
+    {Bug::slow_disk_called_hung, "slow_disk_called_hung",
+     "a disk that is busy with large values counts as hung", needs_history},
+    {Bug::replies_not_limited, "replies_not_limited",
+     "replies are sent however long the link's queue is", needs_history},
+    {Bug::small_reads_not_limited, "small_reads_not_limited",
+     "small reads begin however long the links' queues are", needs_history},
+    {Bug::round_sent_twice, "round_sent_twice",
+     "an atomic round is repeated behind its first copy", needs_history},
 });
 
 }  // namespace

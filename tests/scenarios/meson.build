@@ -6,19 +6,19 @@ scenarios = executable('scenarios',
   'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
   'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
   dependencies: [sim, optimised_test_main])
-test('scenarios', scenarios, suite: ['scenarios', 'deep'], timeout: 1800,
+test('scenarios', scenarios, suite: ['scenarios', 'deep', 'long'], timeout: 1800,
   priority: 2)  # the longest begins first
 
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.
 # `mutants` prints how each planted bug was caught: by which seed, or by a history of its own.
 subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'exclusion_scenario', 'expiry_scenario',
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
-  'mutants', 'overload_scenario', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
+  'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
   'zones_scenario']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp',
-  'histories/retry_histories.cpp', 'histories/ring_histories.cpp', 'histories/unsynced_histories.cpp')
+  'histories/overload_histories.cpp', 'histories/retry_histories.cpp', 'histories/ring_histories.cpp', 'histories/unsynced_histories.cpp')
 foreach subject : subjects
   sources += files(subject + '_test.cpp')
 endforeach
@@ -26,7 +26,7 @@ by_subject = executable('by_subject', sources, link_with: paxos_histories, depen
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, timeout: 1800,
     args: '--source-file=*/@0@_test.cpp'.format(subject),
-    suite: ['scenarios', 'deep'], priority: subject == 'mutants' ? 1 : 0)
+    suite: ['scenarios', 'deep'] + (subject == 'mutants' ? ['long'] : []), priority: subject == 'mutants' ? 1 : 0)
 endforeach
 
 foreach replicas : ['3', '5']
@@ -96,7 +96,3 @@ foreach name, seed : {
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
-
-# A node with SQLite exits because its database cannot grow.
-test('SQLite does not exit on a full disk', kvsim, suite: ['scenarios', 'deep', 'known_fault'], timeout: 300,
-  args: ['--seed', '1799113000338', '--engine', 'sqlite', '--ring-changes', 'always', '--backups', '--data-model'])

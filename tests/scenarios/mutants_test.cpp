@@ -86,5 +86,5 @@ TEST_CASE("every planted bug that drawn lives meet is caught by a seed") {
 
 TEST_CASE("every other planted bug is caught by a history that leads up to it") {
   for (const Mutant& mutant : mutants())
-    if (mutant.needs_history) live_through_history(mutant);
+    if (mutant.needs_history) SUBCASE(std::string(mutant.name).c_str()) live_through_history(mutant);
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "sim/pressure.hpp"
+#include "sim/trial.hpp"
 
 namespace starling::sim {
 
@@ -14,16 +14,6 @@ std::vector<Violation> maintenance_seeds() {
   for (std::uint64_t seed = 1; seed <= 20 && found.empty(); ++seed)
     found =
         run_trial({.seed = seed, .engine = EngineKind::memory, .maintenance = true, .collections = false}).violations;
-  return found;
-}
-
-template <Pressure Kind>
-std::vector<Violation> pressure_seeds() {
-  constexpr auto kinds = static_cast<std::uint64_t>(Pressure::kinds);
-  std::vector<Violation> found;
-  for (std::uint64_t turn = 1; turn <= 6; ++turn)
-    std::ranges::move(run_under_pressure({.seed = turn * kinds + static_cast<std::uint64_t>(Kind)}).violations,
-                      std::back_inserter(found));
   return found;
 }
 
@@ -72,20 +62,13 @@ constexpr std::array all = std::to_array<PlantedHistory>({
     {Bug::recovering_peer_counted, "quorum", "a node stops beside a restored one", maintenance_seeds},
     {Bug::stop_judged_by_one_list, "quorum", "a node stops while the lists shrink", maintenance_seeds},
     {Bug::acted_on_first_look, "cost", "nothing goes wrong, but a way is slow", slow_way},
-    {Bug::disk_not_limited, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
-    {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
-    {Bug::loop_not_limited, "goodput", "the load exceeds the event loops' rate", pressure_seeds<Pressure::cpu>},
-    {Bug::reads_not_limited, "goodput", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
-    {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
-    {Bug::page_asked_twice, "bulk", "a node joins over a narrow link", pressure_seeds<Pressure::join>},
-    {Bug::hung_replica_awaited, "availability", "a replica hangs", pressure_seeds<Pressure::hung_replica>},
 });
 
 }  // namespace
 
 std::optional<PlantedHistory> history_of(Bug bug) {
   for (const auto histories : {paxos_histories(), agreement_histories(), exclusion_histories(), collection_histories(),
-                               std::span<const PlantedHistory>(all)})
+                               overload_histories(), std::span<const PlantedHistory>(all)})
     for (const PlantedHistory& history : histories)
       if (history.bug == bug) return history;
   return std::nullopt;

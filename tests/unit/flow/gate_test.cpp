@@ -55,6 +55,14 @@ TEST_CASE_FIXTURE(FullGate, "a request is refused once it has waited for half of
   CHECK(late[0].work == 1);
 }
 
+TEST_CASE_FIXTURE(FullGate, "a large write may wait although small ones have suggested a low rate") {
+  gate.window.release(limits.initial);
+  saturate(gate.window, 10, 1ms);
+  REQUIRE(gate.window.time_for(1'000'000) > 60s);
+  hold(1'000'000, Instant{60s});
+  CHECK(gate.take_late(Instant{5s}).empty());
+}
+
 TEST_CASE_FIXTURE(FullGate, "replication goes first, then requests by their deadlines") {
   hold(3, Instant{9s});
   hold(2, Instant{2s});

@@ -1,0 +1,160 @@
+// For each remedy of flow control, a load that collapses without it.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/ensure.hpp"
+#include "base/transfer_time.hpp"
+#include "histories.hpp"
+#include "sim/open_load.hpp"
+#include "sim/pressure.hpp"
+
+namespace starling::sim {
+namespace {
+
+struct Overloaded {
+  explicit Overloaded(OpenLoad::Config config, EngineKind engine = EngineKind::memory)
+      : world({.seed = 1, .hosts = 3, .engine = engine, .node = {}}), load(world, std::move(config)) {
+    world.start_all();
+    ensure(world.found(), "the cluster is founded");
+    world.run_for(5s);
+    load.config().timeout = 2s;
+    load.config().hosts = {0, 1, 2};
+  }
+
+  void limit_disks(std::uint64_t rate) {
+    for (HostIndex host = 0; host < world.hosts(); ++host) world.host(host).disk().speed().rate = rate;
+  }
+
+  /// Writes all keys, and has the further load read them over narrow links.
+  void read_over_links(std::uint64_t rate) {
+    load.offer(load.config().keys, 2s);
+    load.drain();
+    load.config().reads = true;
+    limit_links(rate);
+  }
+
+  /// Also gives them a round trip of 160 ms.
+  void limit_links(std::uint64_t rate) {
+    for (HostIndex from = 0; from < world.hosts(); ++from)
+      for (HostIndex to = 0; to < world.hosts(); ++to) {
+        world.network().links().slow_down(from, to, 80ms);
+        world.network().links().limit(from, to, rate);
+      }
+  }
+
+  /// Offers ten times the capacity. Half of the capacity must succeed, nearly all other requests must be refused as
+  /// overloaded, and all must succeed again 5 s after the load has fallen.
+  void check_with_capacity(std::uint64_t capacity, Verdict& verdict) {
+    constexpr std::uint64_t seconds = 8;
+    load.offer(capacity / 3, 3s);
+    load.offer(10 * capacity, 6s);
+    const Instant from = world.now();
+    load.offer(10 * capacity, 1s * seconds);
+    const Instant to = world.now();
+    load.offer(capacity / 3, 7s);
+    load.drain();
+    std::uint64_t done = 0, timed_out = 0, failed_later = 0;
+    for (const OpenLoad::Write& request : load.writes()) {
+      if (request.began >= to + 5s && !request.is_done()) ++failed_later;
+      if (request.began < from || request.began >= to) continue;
+      if (request.is_done()) ++done;
+      if (request.error && request.error->code != ErrorCode::overloaded) ++timed_out;
+    }
+    if (done < capacity * seconds / 2 || timed_out > done / 4 || failed_later != 0)
+      verdict.report("goodput", 0,
+                     fmt::format("{} of {} succeed, {} time out, and {} fail after the overload", done,
+                                 capacity * seconds, timed_out, failed_later));
+  }
+
+  World world;
+  OpenLoad load;
+};
+
+std::vector<Violation> hot_atomic_keys() {
+  Verdict verdict;
+  Overloaded cluster({.value_bytes = 8, .atomic = true, .keys = 4});
+  cluster.limit_disks(100'000);
+  cluster.check_with_capacity(400, verdict);
+  return verdict.take();
+}
+
+std::vector<Violation> large_values_on_slow_disks() {
+  Verdict verdict;
+  for (const bool atomic : {false, true}) {
+    Overloaded cluster({.value_bytes = 125'000, .atomic = atomic}, EngineKind::log);
+    cluster.load.config().timeout = (1500ms + transfer_time(125'000)) * 9 / 10;  // the libraries' default
+    cluster.limit_disks(500'000);
+    cluster.check_with_capacity(4, verdict);
+  }
+  return verdict.take();
+}
+
+std::vector<Violation> large_atomic_replies() {
+  Verdict verdict;
+  Overloaded cluster({.value_bytes = 16'000, .atomic = true, .keys = 301});
+  cluster.read_over_links(160'000);
+  cluster.check_with_capacity(90, verdict);  // six links carry ten values each, and a third of the reads needs none
+  return verdict.take();
+}
+
+std::vector<Violation> small_reads() {
+  Verdict verdict;
+  for (const bool atomic : {false, true}) {
+    Overloaded cluster({.value_bytes = 8, .atomic = atomic, .keys = 1001});
+    cluster.read_over_links(30'000);
+    cluster.check_with_capacity(atomic ? 500 : 1000, verdict);
+  }
+  return verdict.take();
+}
+
+/// Writes one atomic value through each node, where a link or a disk takes two seconds for it.
+std::vector<Violation> slow_atomic_rounds() {
+  constexpr std::uint64_t bytes = 1'000'000, copies = 3;  // to the proposer and to two acceptors
+  Verdict verdict;
+  for (const bool on_disks : {false, true})
+    for (const HostIndex host : {0U, 1U, 2U}) {
+      Overloaded cluster({.value_bytes = bytes, .atomic = true}, EngineKind::log);
+      on_disks ? cluster.limit_disks(bytes / 2) : cluster.limit_links(bytes / 2);
+      cluster.load.config().hosts = {host};
+      cluster.load.config().timeout = 30s;
+      cluster.load.offer(1, 1us);
+      cluster.world.run_for(30s);
+      const std::uint64_t sent = cluster.world.network().counts().bytes;
+      if (!cluster.load.writes().front().is_done() || sent > 2 * copies * bytes)
+        verdict.report("bulk", 0, fmt::format("a write through n{} has failed or sent {} bytes", host, sent));
+    }
+  return verdict.take();
+}
+
+template <Pressure Kind>
+std::vector<Violation> pressure_seeds() {
+  constexpr auto kinds = static_cast<std::uint64_t>(Pressure::kinds);
+  std::vector<Violation> found;
+  for (std::uint64_t turn = 1; turn <= 6; ++turn)
+    std::ranges::move(run_under_pressure({.seed = turn * kinds + static_cast<std::uint64_t>(Kind)}).violations,
+                      std::back_inserter(found));
+  return found;
+}
+
+constexpr std::array overloads = std::to_array<PlantedHistory>({
+    {Bug::disk_not_limited, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
+    {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
+    {Bug::loop_not_limited, "goodput", "the load exceeds the event loops' rate", pressure_seeds<Pressure::cpu>},
+    {Bug::reads_not_limited, "goodput", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
+    {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
+    {Bug::page_asked_twice, "bulk", "a node joins over a narrow link", pressure_seeds<Pressure::join>},
+    {Bug::hung_replica_awaited, "availability", "a replica hangs", pressure_seeds<Pressure::hung_replica>},
+    {Bug::hot_key_not_limited, "goodput", "receipts make each round of a hot key slower", hot_atomic_keys},
+    {Bug::slow_disk_called_hung, "goodput", "a disk takes 250 ms for each value", large_values_on_slow_disks},
+    {Bug::replies_not_limited, "goodput", "large replies exceed the links' rate", large_atomic_replies},
+    {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", small_reads},
+    {Bug::round_sent_twice, "bulk", "a link takes two seconds for one atomic value", slow_atomic_rounds},
+});
+
+}  // namespace
+
+std::span<const PlantedHistory> overload_histories() { return overloads; }
+
+}  // namespace starling::sim
