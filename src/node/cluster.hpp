@@ -60,7 +60,8 @@ struct Cluster {
             clock.time(),
             votes.admitted(),
             votes.incarnation() != 0,
-            &flow};
+            &flow,
+            &exclusions.gained()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {

@@ -38,8 +38,36 @@ bool can_propose(const Cluster& cluster) {
 }  // namespace
 
 void Exclusions::start(Cluster& cluster, Instant now, port::Outbox& out) {
-  resyncing_ = resynced_ = {ByteReader(cluster.boot.record(record_name)).varint()};
+  ByteReader record(cluster.boot.record(record_name));
+  resyncing_ = resynced_ = {record.varint()};
+  while (!record.failed() && !record.finished()) {
+    const PartitionId partition{static_cast<std::uint16_t>(record.varint())};
+    gained_[partition] = {record.varint()};
+  }
+  owned_ = cluster.ring().partitions_of(cluster.boot.node);
   on_ring(cluster, now, out);
+}
+
+/// Release 0.5.0 reads only the first number.
+void Exclusions::save(Cluster& cluster, port::Outbox& out) const {
+  Bytes record = encode_varint(resynced_.value);
+  for (const auto& [partition, epoch] : gained_) record += encode_varint(partition.value) + encode_varint(epoch.value);
+  out.store(cluster.tickets.next(), storage::SaveRecord{record_name, std::move(record)});
+}
+
+void Exclusions::note_gains(Cluster& cluster, const ring::Member& self, port::Outbox& out) {
+  const ring::Ring& ring = cluster.ring();
+  const auto before = std::exchange(owned_, ring.partitions_of(self.id));
+  const Epoch fence = std::max(self.fenced_at, self.stale_before);
+  if (!fence) return;
+  bool changed = false;
+  for (const PartitionId partition : owned_) {
+    const bool is_new = ring.newcomer(partition) == self.id || !std::ranges::binary_search(before, partition);
+    if (!is_new || gained_[partition] >= fence) continue;
+    gained_[partition] = ring.epoch();
+    changed = true;
+  }
+  if (changed) save(cluster, out);
 }
 
 void Exclusions::on_ring(Cluster& cluster, Instant now, port::Outbox& out) {
@@ -56,6 +84,7 @@ void Exclusions::on_ring(Cluster& cluster, Instant now, port::Outbox& out) {
 
   std::set<PartitionId> stale;
   if (const ring::Member* self = ring.find(cluster.boot.node)) {
+    note_gains(cluster, *self, out);
     if (planted(Bug::returned_without_resync)) resynced_ = self->stale_before;
     const bool resumes = !self->fenced_at && std::exchange(resyncing_, self->stale_before) == self->stale_before;
     if (self->fenced_at || self->stale_before > resynced_)
@@ -91,7 +120,7 @@ void Exclusions::after_step(Cluster& cluster, Instant now, port::Outbox& out) {
   cluster.recovering.set_stale(std::move(stale), cluster.tickets, out);
   if (!cluster.recovering.stale().empty()) return;
   resynced_ = resyncing_;
-  out.store(cluster.tickets.next(), storage::SaveRecord{record_name, encode_varint(resynced_.value)});
+  save(cluster, out);
   out.notice(port::NoticeKind::resynced, port::Severity::info, {}, "has resynced after its exclusion");
   begin_pulls(cluster, now, out);
   cluster.repair.repair_now({}, cluster.view(now), out);  // the others fetch the writes that only this node has

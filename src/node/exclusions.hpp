@@ -37,13 +37,21 @@ class Exclusions {
   /// Returns false, and answers the pull, if this node is no fit source. Clears `stale_before` if it may lack rows.
   static bool admit(const Cluster& cluster, NodeId from, wire::PullRequest& pull, Instant now, port::Outbox& out);
 
+  /// Returns the partitions that this node has got since it was first fenced, each with the epoch in which it learned
+  /// that. The barriers of earlier fences did not cover them, so a replica may lack a proposal that was chosen.
+  const std::map<PartitionId, Epoch>& gained() const { return gained_; }
+
  private:
+  void note_gains(Cluster& cluster, const ring::Member& self, port::Outbox& out);
+  void save(Cluster& cluster, port::Outbox& out) const;
   void begin_pulls(Cluster& cluster, Instant now, port::Outbox& out);
   bool should_fence(const Cluster& cluster, NodeId node, Instant now) const;
   void report_barrier(Cluster& cluster, Instant now, port::Outbox& out);
 
   Epoch resynced_;   ///< this node's Member::stale_before, once all partitions are resynced
   Epoch resyncing_;  ///< and when the present resync began
+  std::vector<PartitionId> owned_;
+  std::map<PartitionId, Epoch> gained_;
   std::set<NodeId> excluded_;
   std::map<NodeId, Epoch> passed_;
   std::map<NodeId, Instant> ordered_until_;

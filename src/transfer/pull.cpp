@@ -142,7 +142,11 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
     if (!held) return std::unexpected(std::move(held.error()));
     const ring::Key last = at_end_ ? ring::Key{.bytes = {}, .token = tokens.last} : after_;
     page.inventories.push_back({page_after, last, *std::move(seen), *std::move(held)});
-    if (reply.old_keys && !planted(Bug::old_proposal_kept)) {
+    // Only after a barrier does a proposal's absence at one replica prove that it has failed or was swept.
+    const auto* gained = step.view.gained;
+    const bool had_barrier =
+        gained == nullptr || !gained->contains(share_.second) || gained->at(share_.second) < stale_before_;
+    if (reply.old_keys && had_barrier && !planted(Bug::old_proposal_kept)) {
       if (!std::ranges::is_sorted(*reply.old_keys))
         return starling::fail(ErrorCode::malformed, "a pulled page lists keys out of order");
       page.inventories.back().stale_before = stale_before_;

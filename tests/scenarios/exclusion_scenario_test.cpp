@@ -134,3 +134,41 @@ TEST_CASE("the fallback copy of a sloppy write outlasts an exclusion, until it e
   scene.world.run_for(90s);
   CHECK(scene.entries(scene.others[0]) == 0);
 }
+
+TEST_CASE("a member that gains a partition after its exclusion keeps a proposal that one replica has missed") {
+  node::Config config = HistoryScene::unhealing_node();
+  config.partitions = 4;
+  ExclusionScene scene(4, config);
+  scene.key = plain_key(0);
+  Host& absent = scene.world.host(scene.absent);
+  scene.world.retire(scene.absent);
+  scene.world.run_for(15s);
+  scene.reclaim();
+  const DirectoryCopy before_return = absent.disk().copy();
+
+  const ring::Ring ring = *scene.moves.ring_of(scene.a);
+  auto put = ExclusionScene::atomic({.kind = ExclusionScene::Atomic::Kind::put, .value = "chosen"});
+  for (int name = 0; ring.owns(absent.id(), ring.partition_of(put.key.token)); ++name)
+    put.key = ring::Key::make_atomic("", std::to_string(name)).value();
+  scene.world.host(scene.b).kill();
+  scene.ask<port::AtomicReply>(scene.a, put);
+  scene.start(scene.b);
+  const auto holds = [&](HostIndex host) {
+    const auto row = scene.world.host(host).disk().look(storage::Get{ring.partition_of(put.key.token), put.key});
+    return std::get<storage::GetAnswer>(row.value()).object.live();
+  };
+
+  scene.world.put_to_use(scene.absent);
+  scene.world.run_for(10s);
+  scene.ask<port::ChangeReply>(scene.a, port::ChangeRequest{.kind = ExclusionScene::Kind::replicas, .replicas = 4});
+  scene.world.run_for(5s);
+  REQUIRE(holds(scene.absent));
+  REQUIRE_FALSE(holds(scene.b));
+  absent.kill();
+  absent.disk().announce_restores();
+  SUBCASE("when it recovers") { absent.disk().restore(absent.disk().copy()); }
+  SUBCASE("when it resyncs again") { absent.disk().restore(before_return); }
+  absent.start();
+  scene.world.run_for(15s);
+  CHECK(holds(scene.absent));
+}

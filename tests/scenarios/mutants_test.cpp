@@ -30,7 +30,7 @@ constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
     {Bug::suspicion_not_refuted, 4},      {Bug::copy_not_noticed, 281},          {Bug::dead_forgotten, 42},
     {Bug::stale_policy_trusted, 327},     {Bug::expired_shown, 5},              {Bug::expired_not_hashed, 5},
     {Bug::expiry_covers_siblings, 5},     {Bug::touch_hits_other_values, 29},   {Bug::loser_shown, 42},
-    {Bug::silent_link_kept, 279},         {Bug::removed_admin_trusted, 78},     {Bug::users_never_stale, 59},
+    {Bug::silent_link_kept, 279},         {Bug::removed_admin_trusted, 129},    {Bug::users_never_stale, 59},
 });
 
 std::uint64_t first_seed(Bug bug) {
