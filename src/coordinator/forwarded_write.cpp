@@ -17,6 +17,8 @@ namespace starling::coordinator {
 
 namespace {
 
+constexpr Duration hang_check_period = 50ms;
+
 /// The time that a replica is given ends before ours: if the write is then in doubt, its answer names
 /// who has acknowledged, and must still have time to come back.
 Duration time_for_replica(Duration ttl) {
@@ -91,7 +93,7 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
     return Progress::waiting;
   }
   target_ = replicas[next_++];
-  if (may_retry(step)) wake_to_probe(step);
+  if (may_retry(step)) step.wake_after(hang_check_period);
   step.out.notice(port::NoticeKind::request_forwarded);
   step.out.send(target_, wire::ForwardWrite{.request = step.request(),
                                             .epoch = step.view.ring.version(write_.partition),
@@ -149,11 +151,6 @@ bool ForwardedWrite::may_retry(const Step& step) const {
          step.view.ring.policy().incarnations && (write_.tombstone || single_use_id(write_) != 0);
 }
 
-void ForwardedWrite::wake_to_probe(Step& step) const {
-  constexpr Duration probe_period = 50ms;
-  step.wake_after(probe_period + step.view.flow->round_trip(target_) / 2);
-}
-
 Progress ForwardedWrite::on_late(Step& step) {
   // Nobody has it, and by now we or the others may have learned of the newer ring.
   if (!target_) return waited_ ? Progress::waiting : Progress::next_stage;
@@ -165,7 +162,7 @@ Progress ForwardedWrite::on_late(Step& step) {
   if (flow.hangs(target_, step.view.now) && std::ranges::any_of(replicas_->nodes(), could_take_it))
     return Progress::next_stage;
   flow.probe(target_, step.view.now, step.out);
-  wake_to_probe(step);
+  step.wake_after(hang_check_period);
   return Progress::waiting;
 }
 

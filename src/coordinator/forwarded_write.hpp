@@ -37,7 +37,6 @@ class ForwardedWrite {
   /// Sends it to the next replica that is up, or returns `next_stage` if that is this node. Nothing: none is left.
   std::optional<Progress> forward(Step& step);
   bool may_retry(const Step& step) const;
-  void wake_to_probe(Step& step) const;
   Progress settle_refusal(Error error, Step& step);
 
   Requester client_;

@@ -89,6 +89,8 @@ foreach name, seed : {
   'atomic writes keep their goodput on long links': '1798930001382',
   # Accepts wait for over a second, first for links of 294 ms and then for the replicas' disks.
   'an atomic round is not repeated behind its first copy': '1798981000542',
+  # A replica freezes just before it would answer a forwarded write, with round trips of 287 ms.
+  'a write is rerouted in time on long links': '1799124000977',
   # A write reaches a proposer whose disk has just begun to hang.
   'a proposer with a hanging disk passes a write on': '1798961001917',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
