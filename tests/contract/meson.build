@@ -1,11 +1,10 @@
 # The suites of faults run on each engine that has files. What a damaged file of SQLite gives up is told by one of them.
 faults = static_library('faults', 'flipped_bits_test.cpp', 'full_disk_test.cpp', 'io_error_test.cpp', 'machine.cpp', 'power_loss_test.cpp',
   'script.cpp', 'survivor.cpp', dependencies: [storage, sim_vfs, fmt, optimised_test_main])
-contract_faults = executable('contract_faults', 'salvage_test.cpp', 'sqlite_under_test.cpp', 'wal_damage_test.cpp',
-  link_whole: faults, dependencies: [storage, sim_vfs, fmt, optimised_test_main])
-test('contract faults', contract_faults, args: '--test-case-exclude=known fault*', suite: ['contract', 'storage'], timeout: 900)
-test('SQLite notices damage to a checkpointed WAL', contract_faults, args: '--test-case=known fault*',
-  suite: ['contract', 'storage', 'known_fault'])
+test('contract faults',
+  executable('contract_faults', 'salvage_test.cpp', 'sqlite_under_test.cpp', 'wal_damage_test.cpp',
+    link_whole: faults, dependencies: [storage, sim_vfs, fmt, optimised_test_main]),
+  suite: ['contract', 'storage'], timeout: 900)
 test('contract faults of the log',
   executable('contract_faults_log', 'cold_reads_test.cpp', 'log_space_test.cpp', 'log_test.cpp', 'log_under_test.cpp',
     link_whole: faults, dependencies: [storage, sim_vfs, fmt, optimised_test_main]),

@@ -3,11 +3,13 @@
 
 #include "contract/script.hpp"
 #include "sim/vfs/damage.hpp"
+#include "storage/memory/memory_engine.hpp"
+#include "storage/salvage.hpp"
 
 namespace starling::test {
 namespace {
 
-TEST_CASE("known fault: damage to a checkpointed WAL leaves the state of some commit, or is reported") {
+TEST_CASE("damage to a checkpointed WAL is reported at every start, and a salvage distrusts all partitions") {
   constexpr std::uint64_t row_count = 200;
   Machine machine;
   REQUIRE(machine.open());
@@ -21,17 +23,27 @@ TEST_CASE("known fault: damage to a checkpointed WAL leaves the state of some co
   };
   for (std::uint64_t key = 0; key < row_count; ++key) write(key, 'a');
   REQUIRE(machine.engine().maintain(storage::Engine::Pace::idle));
-  std::vector<Dump> commits{machine.dump().value()};
-  for (std::uint64_t key = 0; key < row_count; ++key) {
-    write(key, 'b');
-    commits.push_back(machine.dump().value());
-  }
+  for (std::uint64_t key = 0; key < row_count; ++key) write(key, 'b');
   REQUIRE(machine.engine().maintain(storage::Engine::Pace::busy));
   machine.kill();
 
-  sim::vfs::damage_file(machine.mount().files(), "/starling.db-wal", 20'000, sim::vfs::Damage::zeroed_block);
-  const bool is_reported = !machine.open() || !machine.engine().check();
-  CHECK((is_reported || std::ranges::count(commits, machine.dump().value()) > 0));
+  using enum sim::vfs::Damage;
+  for (const auto damage : {flipped_bit, zeroed_block, truncated}) {
+    Machine damaged(machine.mount().files());
+    sim::vfs::damage_file(damaged.mount().files(), "/starling.db-wal", 20'000, damage);
+    for (int start = 0; start < 2; ++start) {
+      REQUIRE(damaged.open());
+      const auto booted = damaged.boot();
+      REQUIRE_FALSE(booted);
+      CHECK(booted.error().code == ErrorCode::storage_failed);
+      damaged.close();
+    }
+    REQUIRE(damaged.open());
+    storage::MemoryEngine fresh;
+    const storage::Salvage saved = storage::salvage(damaged.engine(), fresh).value();
+    CHECK(saved.rows == row_count);
+    CHECK(saved.lost.at(0).last.value - saved.lost.at(0).first.value == UINT64_MAX);
+  }
 }
 
 }  // namespace

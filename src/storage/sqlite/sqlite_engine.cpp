@@ -9,6 +9,7 @@
 
 #include "storage/records.hpp"
 #include "storage/sqlite/bucket_table.hpp"
+#include "storage/sqlite/commit_counter.hpp"
 #include "storage/sqlite/database.hpp"
 #include "storage/sqlite/free_space.hpp"
 #include "storage/sqlite/hint_table.hpp"
@@ -24,6 +25,7 @@ struct SqliteEngine::State {
   RowTable rows;
   StateTable states;
   HintTable hints;
+  CommitCounter counter;
   ItemTable items;
   Statement begin, commit, load_records, save_record, erase_record;
   std::uint64_t commits{};
@@ -62,6 +64,8 @@ struct SqliteEngine::State {
 Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& options) {
   auto database = Database::open(options);
   if (!database) return std::unexpected(std::move(database.error()));
+  auto counter = CommitCounter::open(*database);
+  if (!counter) return std::unexpected(std::move(counter.error()));
   auto rows = RowTable::open(*database);
   if (!rows) return std::unexpected(std::move(rows.error()));
   auto states = StateTable::open(*database);
@@ -70,8 +74,8 @@ Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& op
   if (!hints) return std::unexpected(std::move(hints.error()));
 
   std::unique_ptr<State> state(
-      new State{*std::move(database), *std::move(rows), *std::move(states), *std::move(hints)});
-  state->log.emplace(state->database, state->states, options);
+      new State{*std::move(database), *std::move(rows), *std::move(states), *std::move(hints), *std::move(counter)});
+  state->log.emplace(state->database, state->states, state->counter, options);
   if (auto opened = state->log->open(options); !opened) return std::unexpected(std::move(opened.error()));
   const std::pair<Statement*, const char*> statements[] = {
       {&state->begin, "BEGIN IMMEDIATE"},
@@ -105,6 +109,7 @@ Result<> SqliteEngine::begin_on_reserve() {
 
 Result<> SqliteEngine::commit() {
   auto committed = state_->buckets->save(!state_->space->on_reserve());
+  if (committed) committed = state_->counter.raise(state_->database);
   if (committed) committed = state_->space->cover_growth();
   if (committed) committed = state_->commit.run(state_->database);
   if (committed) committed = state_->database.check_linked();
@@ -184,7 +189,11 @@ Result<> SqliteEngine::scan_items(const ring::ItemRange& range, const RowFilter&
 
 Result<const BucketIndex*> SqliteEngine::buckets() const { return state_->buckets->index(); }
 
-Result<Engine::States> SqliteEngine::load_states() { return state_->states.load(state_->database); }
+Result<Engine::States> SqliteEngine::load_states() {
+  // They may cover rows that are lost, so a salvage must not keep them.
+  if (auto intact = state_->counter.check(state_->database); !intact) return std::unexpected(intact.error());
+  return state_->states.load(state_->database);
+}
 
 Result<> SqliteEngine::save_states(std::span<const StateRow> states) {
   return state_->states.save(state_->database, states);

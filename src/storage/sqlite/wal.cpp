@@ -17,8 +17,8 @@ constexpr double wal_growth_max = 4.5;
 
 }  // namespace
 
-Wal::Wal(Database& database, StateTable& states, const SqliteOptions& options)
-    : database_(database), states_(states), begin_pages_(options.checkpoint_bytes / page_bytes) {
+Wal::Wal(Database& database, StateTable& states, CommitCounter& counter, const SqliteOptions& options)
+    : database_(database), states_(states), counter_(counter), begin_pages_(options.checkpoint_bytes / page_bytes) {
   sqlite3_wal_hook(database_.handle(), on_commit, this);
 }
 
@@ -89,6 +89,7 @@ Result<> Wal::fold_states() {
   if (!states_.log_used() || !committed_) return {};
   auto done = database_.execute("BEGIN IMMEDIATE");
   if (done) done = states_.fold(database_);
+  if (done) done = counter_.raise(database_);
   if (done) done = database_.execute("COMMIT");
   if (!done) database_.rollback();
   return done;

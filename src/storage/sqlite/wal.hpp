@@ -5,6 +5,7 @@
 
 #include "storage/engine.hpp"
 #include "storage/sqlite/checkpointer.hpp"
+#include "storage/sqlite/commit_counter.hpp"
 #include "storage/sqlite/database.hpp"
 #include "storage/sqlite/state_table.hpp"
 
@@ -14,7 +15,7 @@ namespace starling::storage {
 /// constructor's arguments must outlive it.
 class Wal {
  public:
-  Wal(Database& database, StateTable& states, const SqliteOptions& options);
+  Wal(Database& database, StateTable& states, CommitCounter& counter, const SqliteOptions& options);
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
   ~Wal();
@@ -40,6 +41,7 @@ class Wal {
 
   Database& database_;
   StateTable& states_;
+  CommitCounter& counter_;
   std::optional<Checkpointer> beside_;
   std::uint64_t begin_pages_;  ///< WAL size at which a checkpoint starts
   std::uint64_t pages_{};

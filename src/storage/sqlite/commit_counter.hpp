@@ -1,0 +1,31 @@
+#pragma once
+
+#include <optional>
+
+#include "storage/sqlite/database.hpp"
+
+namespace starling::storage {
+
+/// Detects a WAL that has lost commits which a checkpoint had already copied to the main file.
+///
+/// SQLite replays a damaged WAL up to the damage. Its pages then hide newer ones of the main file, while all other
+/// pages stay new, so the database is in no state that was ever committed. Each commit therefore raises a counter on
+/// a page of its own. The main file's copy of that page must never be ahead of what SQLite shows.
+class CommitCounter {
+ public:
+  /// Compares the two copies, and stores a mismatch for good. Creates a missing counter, unless the disk is full or the
+  /// database is damaged.
+  static Result<CommitCounter> open(Database& database);
+
+  /// Call it at the end of each transaction. One without changes stays empty, and needs no sync.
+  Result<> raise(const Database& database);
+  /// Fails with `storage_failed` if the database mixes two states.
+  Result<> check(const Database& database) const;
+
+ private:
+  std::optional<Statement> raise_;
+  std::int64_t changes_{};  ///< of the connection, after the last raise()
+  bool is_mixed_{};
+};
+
+}  // namespace starling::storage
