@@ -98,3 +98,12 @@ foreach name, seed : {
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
+
+foreach name, arguments : {
+  'atomic keys are linearizable after lost state': ['1799125002526', '--nodes', '3', '--data-model', '--lost-state'],
+  'a node does not exit on a full disk': ['1799125000453', '--ring-changes', 'never', '--backups', '--data-model'],
+  'a ring change ends or names its obstacle': ['1799125000334', '--ring-changes', 'always', '--backups', '--data-model', '--maintenance'],
+  'no write is refused 3 s after an overload of long links': ['1799125001377', '--pressure'],
+}
+  test(name, kvsim, args: ['--seed', arguments], suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+endforeach
