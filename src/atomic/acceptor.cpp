@@ -60,7 +60,7 @@ void Acceptor::begin(Work work, Step& step) {
   const PartitionId partition = step.partition_of(work.key);
   if (epoch_of(work.request) != step.version_of(work.key))  // it has waited
     return reply(work, Error{ErrorCode::stale_ring, "the replicas of the key have changed; try again"}, 0, step);
-  if (auto may = sync_.may_vote(partition, step.view); !may) return reply(work, may.error(), 0, step);
+  if (auto may = sync_.may_vote(partition, step.view); !may) return abstain(std::move(work), may.error(), step);
   const bool hangs = !stored_.empty() && step.view.now >= stored_.begin()->second.submitted + disk_hang;
   if (hangs && std::holds_alternative<wire::AtomicPrepare>(work.request)) return reply(work, disk_hangs(), 0, step);
   const std::uint64_t round = round_of(work.request);
@@ -90,6 +90,17 @@ void Acceptor::begin(Work work, Step& step) {
     command = storage::Get{partition, work.key};
   }
   submit(step.next_request(), std::move(work), std::move(command), step);
+}
+
+/// Refuses to vote. A node that starts after a crash adds its row, see Promises::miss_proposal().
+void Acceptor::abstain(Work work, Error reason, Step& step) {
+  auto* prepare = std::get_if<wire::AtomicPrepare>(&work.request);
+  if (prepare == nullptr || work.from == step.self || !sync_.starts_after_crash())
+    return reply(work, std::move(reason), 0, step);
+  prepare->round = 0;  // a read promises nothing
+  work.refusal = std::move(reason);
+  storage::Get get{step.partition_of(work.key), work.key};
+  submit(step.next_request(), std::move(work), std::move(get), step);
 }
 
 bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, Step& step) {
@@ -167,6 +178,7 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   wire::AtomicPromise message{
       .request = prepare.request, .settled = round == 0 || (unchallenged && current), .verified = row.verified};
 
+  message.error = work.refusal;
   message.after_crash = sync_.may_lack_votes(step.view.now);
   // The next proposal drops the retiring receipts, also if this row is only a copy.
   if (retired_.in_use() && prepare.round != 0 && message.settled)

@@ -53,6 +53,7 @@ class Acceptor {
     std::size_t bytes{};
     std::uint64_t promised_before{};
     Instant submitted{};
+    std::optional<Error> refusal{};  ///< of a prepare, which is answered with the row all the same
   };
   /// The state of a key that has an open promise, or work in storage.
   struct Open {
@@ -65,6 +66,7 @@ class Acceptor {
   };
 
   void begin(Work work, Step& step);
+  void abstain(Work work, Error reason, Step& step);
   void submit(wire::RequestId request, Work work, storage::Command command, Step& step);
   void promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step);
   /// Answers with nothing but the verdict.

@@ -107,8 +107,9 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
 void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step& step) {
   Instance* instance = find(promise.request);
   if (instance == nullptr || instance->phase != Phase::prepare || !instance->round.tally.awaits(from)) return;
-  if (promise.error || promise.outbid != 0) return on_refusal(*instance, from, promise.error, promise.outbid, step);
   Round& round = instance->round;
+  if (promise.error) round.promises.add_refused(promise.object);
+  if (promise.error || promise.outbid != 0) return on_refusal(*instance, from, promise.error, promise.outbid, step);
   if (auto added = round.promises.add(promise, round.tally.bit(from)); !added)
     return on_refusal(*instance, from, added.error(), 0, step);
   round.tally.vote(from, true);
@@ -154,9 +155,13 @@ void Proposer::on_rows_lost() {
 void Proposer::advance(Instance& instance, Step& step) {
   const Round& round = instance.round;
   const bool preparing = instance.phase == Phase::prepare;
-  if (preparing && round.awaits_all && round.tally.won() && !round.tally.all_answered() &&
-      step.view.now < instance.since + short_timeout)
-    return send_prepares(instance, true, step);
+  if (preparing && round.tally.won()) {
+    if (round.promises.miss_proposal())
+      return give_up(instance, {ErrorCode::not_ready, "a replica with a later write of the key is starting; try again"},
+                     step);
+    if (round.awaits_all && !round.tally.all_answered() && !has_waited_for_all(instance, step))
+      return send_prepares(instance, true, step);
+  }
   if (round.tally.won()) return preparing ? on_promised(instance, step) : on_chosen(instance, step);
   if (round.outbid && (preparing || round.tally.lost())) return retry(instance, step);
   if (round.tally.lost()) {

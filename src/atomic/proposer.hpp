@@ -110,6 +110,9 @@ class Proposer {
   }
   /// Fails if the disk or the links have too long a backlog for a round that begins with a read.
   static Result<> admit_read(const Instance& instance, Step& step);
+  static Duration longest_round_trip(const Instance& instance, const Step& step);
+  /// Returns whether a round that `awaits_all` may go on with a majority.
+  static bool has_waited_for_all(const Instance& instance, const Step& step);
   /// Refuses the jobs of a busy key that have waited so long that they would end in doubt.
   void shed_late(Instance& instance, Step& step);
   /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).

@@ -98,26 +98,37 @@ void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
   reject(instance.batch, hangs ? disk_hangs() : overload, step, [](const Job&) { return true; });
 }
 
+Duration Proposer::longest_round_trip(const Instance& instance, const Step& step) {
+  Duration longest{};
+  for (const NodeId node : step.view.ring.preference_list(step.partition_of(instance.key)))
+    if (step.view.flow != nullptr) longest = std::max(longest, step.view.flow->round_trip(node));
+  return longest;
+}
+
+bool Proposer::has_waited_for_all(const Instance& instance, const Step& step) {
+  return step.view.now >= instance.since + short_timeout + longest_round_trip(instance, step);
+}
+
 void Proposer::shed_late(Instance& instance, Step& step) {
   if (instance.queue.size() <= kept_jobs || planted(Bug::hot_key_not_limited)) return;
   // Each write adds a receipt to the row, so a long queue makes the next rounds slower still. Round trips do not grow.
-  Duration round_trip{};
-  for (const NodeId node : step.view.ring.preference_list(step.partition_of(instance.key)))
-    if (step.view.flow != nullptr) round_trip = std::max(round_trip, step.view.flow->round_trip(node));
+  const Duration round_trip = longest_round_trip(instance, step);
   // After a single stall, the next round is quick again.
   const Duration pace = step.view.now >= instance.admitted_at + short_timeout ? instance.last_write : Duration();
   const Duration needed = pace + 4 * std::max(pace - 2 * round_trip, Duration());
   const bool is_long = instance.queue.size() > hot_queue_min;
   const Error hot_key{ErrorCode::overloaded, "too many operations wait for this key; try again later",
                       static_cast<std::uint32_t>(std::clamp<Duration>(instance.last_write, 20ms, 1s) / 1ms)};
-  std::size_t surplus = instance.queue.size() - kept_jobs;
+  const std::size_t surplus = instance.queue.size() - kept_jobs;
+  std::size_t refused = 0;
   reject(instance.queue, hot_key, step, [&](const Job& job) {
     const Duration waited = step.view.now - job.arrived, left = job.deadline - step.view.now;
-    if (surplus == 0 || left >= std::max(needed, is_long ? waited : Duration())) return false;
-    --surplus;
-    if (step.view.flow != nullptr) step.view.flow->refuse(1, {flow::Resource::key, {}, step.view.now}, {}, step.out);
+    if (refused == surplus || left >= std::max(needed, is_long ? waited : Duration())) return false;
+    ++refused;
     return true;
   });
+  if (refused > 0 && step.view.flow != nullptr)
+    step.view.flow->refuse(refused, {flow::Resource::key, {}, step.view.now}, {}, step.out);
 }
 
 void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selection& selected) {
@@ -215,8 +226,8 @@ void Proposer::poll(Step& step) {
       instance.timeout = now + backlog_timeout;
     } else if (now >= instance.timeout || instance.round.ballot.epoch != step.version_of(instance.key)) {
       retry(instance, step);
-    } else if (instance.phase == Phase::prepare && now >= instance.since + short_timeout &&
-               std::exchange(instance.round.awaits_all, false)) {
+    } else if (instance.phase == Phase::prepare && instance.round.awaits_all && has_waited_for_all(instance, step)) {
+      instance.round.awaits_all = false;
       advance(instance, step);
     } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay(instance.round.own_read)) {
       for (const NodeId node : tally.voters())

@@ -57,6 +57,7 @@ Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender)
   const std::uint64_t digest = causal::digest(*row);
   const bool values_omitted = own_digest_ == digest;
   if (!own_digest_) own_digest_ = digest;
+  after_crash_ |= promise.after_crash;
   settled_ &= promise.settled && digest == *own_digest_;
   for (const causal::Sibling& copy : row->siblings)
     flags_.emplace_back(copy.dot, copy.flags | (planted(Bug::copy_counted_as_vote) ? sender << voters_shift : 0));
@@ -76,6 +77,21 @@ Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender)
   verified_ |= promise.verified && row->live();
   joined_ = causal::join(std::move(joined_), *std::move(row));
   return {};
+}
+
+void Promises::add_refused(BytesView row) {
+  const auto object = causal::decode_filled_object(row);
+  if (const causal::Sibling* top = object ? top_sibling(*object) : nullptr)
+    refused_.emplace_back(top->dot, ballot_of(*top));
+}
+
+bool Promises::miss_proposal() const {
+  if (!after_crash_) return false;
+  const causal::Sibling* top = top_sibling(joined_);
+  return std::ranges::any_of(refused_, [&](const auto& proposal) {
+    const auto& [dot, ballot] = proposal;
+    return !joined_.context.covers(dot) && (top == nullptr || !outranks(ballot_of(*top), ballot));
+  });
 }
 
 std::uint64_t Promises::retired_sequence(std::uint64_t fingerprint) const {

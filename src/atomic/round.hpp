@@ -59,6 +59,11 @@ class Promises {
  public:
   /// `sender`: its Tally::bit().
   Result<> add(const wire::AtomicPromise& promise, std::uint32_t sender);
+  /// Notes the row that came with a refusal. It is no promise, and may be stale.
+  void add_refused(BytesView row);
+  /// Returns whether such a row has a proposal that none of the promises knows, although one of their senders may
+  /// have lost its vote for it in a crash.
+  bool miss_proposal() const;
 
   /// Returns the proposal with the highest ballot.
   Result<Register> top() const;
@@ -83,8 +88,10 @@ class Promises {
 
   causal::Object joined_;
   std::vector<std::pair<causal::Dot, std::uint32_t>> flags_;  ///< of each copy
+  std::vector<std::pair<causal::Dot, Ballot>> refused_;       ///< the top proposal of each refusal
   std::optional<std::uint64_t> own_digest_;
   bool settled_{true};
+  bool after_crash_{};
   bool verified_{};  ///< `joined_` has a verified replica's values
   bool row_lost_{};  ///< a replica has lost its vote, so the key is to be rewritten
   Receipts retired_;

@@ -42,6 +42,8 @@ class Sync {
   /// write, and in a blackout the other voter has not saved its record either. Until anti-entropy has run, proposers
   /// therefore also wait for the replicas that they do not need.
   bool may_lack_votes(Instant now) const { return crashed_ && first_poll_ && now < *first_poll_ + 30s; }
+  /// Returns whether this node cannot vote yet, and may hold the only trace of a vote that another has lost.
+  bool starts_after_crash() const { return crashed_ && !started_; }
   /// Returns the highest round that this node may have promised before its start.
   std::uint64_t floor() const { return floor_; }
   /// Returns how many other replicas of the partition floor() accounts for.

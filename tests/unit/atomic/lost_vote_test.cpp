@@ -27,6 +27,18 @@ TEST_CASE_FIXTURE(BlackoutWorld, "after a blackout a round waits for a slow repl
   CHECK(outcome.value().value == "3");
 }
 
+TEST_CASE_FIXTURE(BlackoutWorld, "after a blackout a round waits for a starting replica that has the only vote") {
+  set_replicas({c, b, a});
+  delay<wire::AtomicSyncReply>(b, c);
+  restart(a, {a, b, c});
+  for (const NodeId node : {b, c}) host(node).reaches = {a, b, c};
+  const Outcome& outcome = ask(c, increment(3));
+  run_for(200ms);
+  release();
+  run_for(1s);
+  CHECK(outcome.value().value == "3");
+}
+
 TEST_CASE_FIXTURE(BlackoutWorld, "known fault: a lost vote is noticed while the other voter is unreachable") {
   const Outcome& outcome = propose(c, b, increment(3));
   CHECK((!outcome || outcome->value == "3"));
