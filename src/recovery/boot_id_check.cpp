@@ -140,8 +140,8 @@ void BootIdCheck::conclude(Instant now) {
   const auto confirmations = std::ranges::count_if(voters_, [this](NodeId voter) { return answers_.contains(voter); });
   const bool enough = answers_.size() == others_.size() ||
                       (2 * static_cast<std::size_t>(confirmations) >= voters_.size() && now >= begun_ + settling);
-  const bool may_come = answers_.size() + successors_.size() < others_.size();
-  const bool given_up = now >= begun_ + (elsewhere_ && may_come ? moved_timeout : answer_timeout);
+  const bool may_be_confirmed = is_ours(latest_.life) && answers_.size() + successors_.size() < others_.size();
+  const bool given_up = now >= begun_ + (elsewhere_ && may_be_confirmed ? moved_timeout : answer_timeout);
   if (!enough && !given_up) return;
   if (!is_ours(latest_.life))
     verdict_ = Verdict::behind;

@@ -183,6 +183,13 @@ TEST_CASE("the answer of a member that has joined since does not end a moved nod
   CHECK(moved.check->verdict() == Verdict::original);
 }
 
+TEST_CASE("a moved node that is known to be stale does not wait for members that may have left") {
+  BootingNode moved(last, 5, 5, true);
+  moved.hear(2, {{last.generation.value + 1}, 99});
+  moved.pass(1100ms);
+  CHECK(moved.check->verdict() == Verdict::behind);
+}
+
 TEST_CASE("where others are silent a node continues after a second in its old place, and later in another") {
   BootingNode stayed(last, 5);
   stayed.pass(1100ms);
