@@ -142,6 +142,17 @@ TEST_CASE("a node that stops on a full disk keeps its reserve for the next start
   }
 }
 
+TEST_CASE("a node starts on a full disk that holds a value larger than the reserve") {
+  Full disk(16 * reserve_bytes);
+  REQUIRE(disk.put(disk.written++, 2 * reserve_bytes));
+  disk.fill(30'000);
+  for (std::uint64_t i = 1; i < disk.written; ++i) {
+    REQUIRE(disk.erase(i));
+    if (i % 16 == 0) disk.restart();
+  }
+  CHECK(disk.lives(0));
+}
+
 TEST_CASE("a node starts and keeps its records after tombstones have filled the reserve") {
   Full disk(100'000);
   std::uint64_t absent = disk.fill(900);

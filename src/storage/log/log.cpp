@@ -121,6 +121,7 @@ Result<std::unique_ptr<File>> Log::create_file(Head& head) {
 Result<> Log::append(Bytes& frame) {
   Segment& segment = segments_.rbegin()->second;
   const std::size_t size = frame.size();
+  if (auto fits = check_reserve(size); !fits) return fits;
   const std::uint64_t checksum = seal_frame(frame, segment.head.mark, {.previous = last_.checksum, .proven = proven_});
   const std::uint64_t end = segment.end + frame.size();
   ensure(end <= std::numeric_limits<std::uint32_t>::max(), "a segment is smaller than 4 GiB");
@@ -228,6 +229,16 @@ Result<> Log::open_reserve() {
   if (!opened) return std::unexpected(std::move(opened.error()));
   reserve_ = *std::move(opened);
   return {};
+}
+
+Result<> Log::check_reserve(std::uint64_t frame_bytes) {
+  if (!uses_reserve_ || !options_.has_reserve || frame_bytes <= reserve_.held()) return {};
+  const Segment& segment = segments_.rbegin()->second;
+  const auto file_bytes = segment.file->size();  // a failed write may have left space at the end
+  if (!file_bytes) return std::unexpected(file_bytes.error());
+  const std::uint64_t elsewhere = reserve_.held() + free_.size() * options_.segment_bytes + disk_space().free_bytes;
+  if (segment.end + frame_bytes <= *file_bytes + elsewhere) return {};
+  return fail(ErrorCode::disk_full, "the disk is full");
 }
 
 template <class Act>

@@ -140,6 +140,8 @@ class Log {
   /// Returns whether background reads may keep the open files open.
   bool may_lend_files() const { return open_files_ < options_.open_files_max; }
   Result<> open_reserve();
+  /// Refuses a frame that would use up the reserve and still not fit.
+  Result<> check_reserve(std::uint64_t frame_bytes);
   /// Calls `act` until it finds disk space, releasing recycled files and then, if allowed, the reserve.
   template <class Act>
   Result<> retry_with_space(std::uint64_t bytes, const Act& act);
