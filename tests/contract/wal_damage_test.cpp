@@ -28,6 +28,17 @@ TEST_CASE("damage to a checkpointed WAL is reported at every start, and a salvag
   machine.kill();
 
   using enum sim::vfs::Damage;
+  for (std::uint64_t nth = 1, failed_reads = 1; failed_reads > 0; ++nth) {
+    Machine damaged(machine.mount().files());
+    sim::vfs::damage_file(damaged.mount().files(), "/starling.db-wal", 20'000, flipped_bit);
+    damaged.mount().troubles().plan({.mishap = sim::vfs::Mishap::read_error, .nth = nth});
+    CAPTURE(nth);
+    for (int start = 0; start < 2; ++start) {
+      CHECK_FALSE((damaged.open() && damaged.boot()));
+      damaged.close();
+    }
+    failed_reads = damaged.mount().troubles().struck();
+  }
   for (const auto damage : {flipped_bit, zeroed_block, truncated}) {
     Machine damaged(machine.mount().files());
     sim::vfs::damage_file(damaged.mount().files(), "/starling.db-wal", 20'000, damage);

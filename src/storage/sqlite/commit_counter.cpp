@@ -12,13 +12,14 @@ constexpr std::int64_t first_count = std::int64_t{1} << 56;
 constexpr BytesView counter_tag = "commit counter";
 constexpr const char* find_counter_page = "SELECT total(rootpage) FROM sqlite_schema WHERE name = 'commits'";
 
-/// Returns 0 if no checkpoint has written the page whole.
-std::int64_t count_in_main_file(const Database& database, std::int64_t page) {
+/// Returns 0 if no checkpoint has written the page whole, and nothing if it cannot be read.
+std::optional<std::int64_t> count_in_main_file(const Database& database, std::int64_t page) {
   sqlite3_file* file = nullptr;
   sqlite3_file_control(database.handle(), "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&file));
   Bytes row(counter_tag.size() + sizeof(first_count), '\0');
   const std::int64_t offset = page * std::int64_t{page_bytes} - page_seal_bytes - std::ssize(row);
   const int code = file->pMethods->xRead(file, row.data(), static_cast<int>(row.size()), offset);
+  if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) return std::nullopt;
   if (code != SQLITE_OK || !row.starts_with(counter_tag)) return 0;
   return static_cast<std::int64_t>(from_big_endian(BytesView(row).substr(counter_tag.size())));
 }
@@ -33,12 +34,19 @@ Result<CommitCounter> CommitCounter::open(Database& database) {
   if (*page == 0) {
     written = database.execute(
         fmt::format("CREATE TABLE commits AS SELECT '{}' AS tag, {} AS count", counter_tag, first_count));
-  } else if (const auto count = database.integer("SELECT count FROM commits")) {
-    counter.is_mixed_ = *count == 0 || count_in_main_file(database, *page) > *count;
-    if (counter.is_mixed_) written = database.execute("UPDATE commits SET count = 0");
-    // Until that is stored, a checkpoint would remove the evidence.
-    if (!written) sqlite3_db_config(database.handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  } else {
+    const auto count = database.integer("SELECT count FROM commits");
+    const auto checkpointed = count_in_main_file(database, *page);
+    if (!count || !checkpointed) {
+      counter.damage_ = "its commit counter cannot be read";
+      return counter;
+    }
+    if (*count == 0 || *checkpointed > *count) {
+      counter.damage_ = "its write-ahead log has lost commits";
+      written = database.execute("UPDATE commits SET count = 0");
+    }
   }
+  database.checkpoint_on_close(counter.damage_.empty() || written);
   if (!written) {
     if (database.was_full() || (sqlite3_errcode(database.handle()) & 0xff) == SQLITE_CORRUPT) return counter;
     return std::unexpected(written.error());
@@ -57,9 +65,8 @@ Result<> CommitCounter::raise(const Database& database) {
 }
 
 Result<> CommitCounter::check(const Database& database) const {
-  if (!is_mixed_) return {};
-  return fail(ErrorCode::storage_failed,
-              fmt::format("{} is damaged: its write-ahead log has lost commits", database.path().native()));
+  if (damage_.empty()) return {};
+  return fail(ErrorCode::storage_failed, fmt::format("{} is damaged: {}", database.path().native(), damage_));
 }
 
 }  // namespace starling::storage

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "storage/sqlite/database.hpp"
 
@@ -19,13 +20,13 @@ class CommitCounter {
 
   /// Call it at the end of each transaction. One without changes stays empty, and needs no sync.
   Result<> raise(const Database& database);
-  /// Fails with `storage_failed` if the database mixes two states.
+  /// Fails with `storage_failed` if the database may mix two states.
   Result<> check(const Database& database) const;
 
  private:
   std::optional<Statement> raise_;
   std::int64_t changes_{};  ///< of the connection, after the last raise()
-  bool is_mixed_{};
+  std::string_view damage_;
 };
 
 }  // namespace starling::storage

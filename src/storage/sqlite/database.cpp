@@ -33,6 +33,7 @@ Result<Database> Database::open(const SqliteOptions& options) {
   Database database(options.directory / options.file);
   Result<> done = database.own(options);
   if (done) done = database.connect(database.layer_->name());
+  if (done) database.checkpoint_on_close(false);
   if (done && options.checkpoints_beside)
     database.file_ = Descriptor(::open(database.path_.c_str(), O_RDWR | O_CLOEXEC));
   if (done) done = database.claim(options);
@@ -189,6 +190,10 @@ Result<> Database::prepare_all(std::span<const std::pair<Statement*, const char*
 
 void Database::rollback() {
   if (sqlite3_get_autocommit(handle()) == 0) sqlite3_exec(handle(), "ROLLBACK", nullptr, nullptr, nullptr);
+}
+
+void Database::checkpoint_on_close(bool enabled) {
+  sqlite3_db_config(handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, enabled ? 0 : 1, nullptr);
 }
 
 Result<CheckpointExtent> Database::checkpoint(int mode) {

@@ -44,6 +44,8 @@ class Database {
   void rollback();
   /// In one of SQLite's modes, as SQLITE_CHECKPOINT_PASSIVE.
   Result<CheckpointExtent> checkpoint(int mode);
+  /// Is off after open(), because a checkpoint removes the evidence that CommitCounter looks for.
+  void checkpoint_on_close(bool enabled);
   /// What a checkpoint has moved is made durable, which SQLite itself does only when nothing is left in the log. Bit by
   /// bit, so that the syncs of commits find their way between. Of a connection that open_beside() made.
   Result<> sync_file();
