@@ -43,7 +43,9 @@ bool Gate::has_space(std::uint64_t load, Instant now) const {
 
 bool Gate::take_share(std::uint64_t work, Instant now) {
   if (window.is_stalled(now)) return false;
-  if (window.in_flight() < window.background_size() && replication_.empty() && requests_.empty()) return true;
+  const bool others_wait =
+      !replication_.empty() || !requests_.empty() || (shared_with_ != nullptr && !shared_with_->empty());
+  if (window.in_flight() < window.background_size() && !others_wait) return true;
   if (window.done() >= share_ends_) share_used_ = 0;
   if (share_used_ >= window.size() / 8) return false;
   share_used_ += work;

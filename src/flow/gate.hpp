@@ -31,7 +31,9 @@ struct Waiter {
 /// 3. *Background* work uses the space that the others leave. It is sure of an eighth of the window.
 class Gate {
  public:
-  Gate(Resource resource, const Window::Limits& limits) : window(limits), resource_(resource) {}
+  /// `shared_with`: a gate whose waiters need this resource too, so that background work must leave it to them.
+  Gate(Resource resource, const Window::Limits& limits, const Gate* shared_with = nullptr)
+      : window(limits), resource_(resource), shared_with_(shared_with) {}
 
   /// Return whether work of a lane may begin now. Replication ignores the reservations of new requests.
   bool admits_replication(Instant now) const { return replication_.empty() && has_space(window.in_flight(), now); }
@@ -72,6 +74,7 @@ class Gate {
   Duration predict(std::uint64_t ahead, Instant now) const;
 
   Resource resource_;
+  const Gate* shared_with_;
   std::deque<std::pair<Instant, Waiter>> replication_;  ///< with their deadlines
   std::multimap<Instant, Request> requests_;            ///< by the latest time to begin
   std::deque<Waiter> background_;

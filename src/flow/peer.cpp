@@ -27,7 +27,7 @@ Duration Peer::on_ack(const wire::FlowAck& ack, Instant now) {
 }
 
 void Peer::reset() {
-  link = Gate(Resource::link, limits);
+  link = Gate(Resource::link, limits, &replica);
   replica.window.reset();
   marks_.clear();
 }

@@ -17,6 +17,10 @@ class Peer {
   /// While work is sent, marks are at most so far apart.
   static constexpr Duration mark_period = 1s;
 
+  Peer() = default;
+  Peer(const Peer&) = delete;
+  Peer& operator=(const Peer&) = delete;
+
   void mark(std::uint64_t number, Instant now);
   /// Returns the longest latency among the marks that the link has thereby delivered.
   Duration on_ack(const wire::FlowAck& ack, Instant now);
@@ -36,10 +40,10 @@ class Peer {
   /// Returns the time until which all that was sent has arrived.
   Instant heard_to() const { return heard_to_; }
 
-  Gate link{Resource::link, limits};        ///< until the peer has received the bytes
-  Gate replica{Resource::replica, limits};  ///< until it has handed them to its disk
-  bool measured{};                          ///< it answers marks
-  Instant busy_at;                          ///< background data was last known to wait at either end
+  Gate replica{Resource::replica, limits};      ///< until the peer has handed the bytes to its disk
+  Gate link{Resource::link, limits, &replica};  ///< until it has received them
+  bool measured{};                              ///< it answers marks
+  Instant busy_at;                              ///< background data was last known to wait at either end
 
  private:
   std::deque<std::pair<std::uint64_t, Instant>> marks_;  ///< unanswered ones, with their times

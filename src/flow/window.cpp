@@ -73,7 +73,11 @@ void Window::measure(const Mark& mark, Instant now) {
   if (rate_ && rate > *rate_) {
     if (mark.ahead >= size_ / 4) rate_ = rate;  // of less work, too much may have been done before the mark
   } else if (has_queued && mark.ahead > 0) {
-    rate_ = (std::min(rate_.value_or(rate), 3 * rate) + rate) / 2;
+    // Too little work to keep the resource busy through the base only bounds its rate, by the time in the queue.
+    const bool was_idle = rate_ && mark.load < size_ / 2;
+    const double most =
+        was_idle ? std::min(*rate_, static_cast<double>(mark.ahead) / seconds_of(latency - base())) : rate;
+    rate_ = (std::min(rate_.value_or(most), 3 * most) + most) / 2;
   }
 
   if (growth * mark.load < ceiling_ / 2) return;

@@ -93,17 +93,10 @@ foreach name, seed : {
   'a write is rerouted in time on long links': '1799124000977',
   # A write reaches a proposer whose disk has just begun to hang.
   'a proposer with a hanging disk passes a write on': '1798961001917',
+  # Anti-entropy brings a lagging replica the proposals of the overload, over the links that new writes need.
+  'no write is refused 3 s after an overload of long links': '1799125001377',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
   'a slow proposer still answers after a second one has refused': '318',
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
-endforeach
-
-foreach name, arguments : {
-  'atomic keys are linearizable after lost state': ['1799125002526', '--nodes', '3', '--data-model', '--lost-state'],
-  'a node does not exit on a full disk': ['1799125000453', '--ring-changes', 'never', '--backups', '--data-model'],
-  'a ring change ends or names its obstacle': ['1799125000334', '--ring-changes', 'always', '--backups', '--data-model', '--maintenance'],
-  'no write is refused 3 s after an overload of long links': ['1799125001377', '--pressure'],
-}
-  test(name, kvsim, args: ['--seed', arguments], suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
 endforeach

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "flow/peer.hpp"
+
 namespace starling::flow {
 namespace {
 
@@ -37,6 +39,22 @@ TEST_CASE("a window keeps a resource busy and its queue short, at any rate and r
       CHECK(saturate(window, per_ms, base) > 7000 * per_ms);
       CHECK(std::cmp_less(window.size() / per_ms, 3 * (base + 100ms) / 1ms));
     }
+}
+
+TEST_CASE("short bursts on a long link that is mostly idle do not shrink the window") {
+  constexpr std::uint64_t per_ms = 100, burst = 100 * per_ms;
+  Window window(limits);
+  saturate(window, per_ms, 300ms);
+  std::uint64_t number = 1'000'000;
+  window.mark(++number, Instant{10s});
+  window.on_reached(number, Instant{10'600ms});
+  const std::uint64_t size = window.size();
+  for (Instant now{11s}; now < Instant{20s}; now = now + 1s) {
+    window.on_sent(burst);
+    window.mark(++number, now);
+    window.on_reached(number, now + 400ms);
+  }
+  CHECK(window.size() > size * 9 / 10);
 }
 
 struct FullGate {
@@ -77,6 +95,13 @@ TEST_CASE_FIXTURE(FullGate, "background work gets a bounded share of a gate at w
   std::uint64_t admitted = 0;
   while (admitted < limits.initial && gate.admit_background(100, {})) admitted += 100;
   CHECK(admitted == limits.initial / 8);
+}
+
+TEST_CASE("background work gets a bounded share of a link while writes wait for its replica") {
+  Peer peer;
+  peer.replica.hold_request({1, nullptr}, {}, Instant{2s}, {});
+  while (peer.link.admit_background(1024, {})) peer.link.window.on_sent(1024);
+  CHECK(peer.link.window.in_flight() == Peer::limits.initial / 8);
 }
 
 }  // namespace
