@@ -14,14 +14,30 @@ struct Bound {
   double excused_percent_max;
 };
 constexpr Bound bounds[] = {
-    {"antichain", 100'000, 0.01},     {"availability", 200'000, 58},  {"backups", 5'000, 0.1},
-    {"convergence", 4'000, 0},        {"exits", 1'000, 18},           {"expiry", 10'000, 0.5},
-    {"linearizability", 35'000, 12},  {"listing", 5'000, 1},          {"no dot twice", 200'000, 0.01},
-    {"no loss", 100'000, 0.02},       {"no lost row", 300'000, 0},    {"no phantom", 5'000, 0},
-    {"no resurrection", 10'000, 0.1}, {"nothing left", 2'500, 5},     {"one ring", 5'000, 0},
-    {"overwrite", 7'000, 0.1},        {"reads", 150'000, 0.05},       {"users", 500, 0.5},
-    {"whole values", 1'500, 0.2},     {"revocation", 500, 0},       {"pipelines", 2'000, 0},
-    {"renames", 500, 0},              {"queries", 5'000, 0.2},        {"watches", 2'000, 0.2},
+    {"antichain", 100'000, 0.01},
+    {"availability", 200'000, 58},
+    {"backups", 5'000, 0.1},
+    {"convergence", 4'000, 0},
+    {"exits", 1'000, 18},
+    {"expiry", 10'000, 0.5},
+    {"linearizability", 35'000, 12},
+    {"listing", 5'000, 1},
+    {"no dot twice", 200'000, 0.01},
+    {"no loss", 100'000, 0.02},
+    {"no lost row", 300'000, 0},
+    {"no phantom", 5'000, 0},
+    {"no resurrection", 10'000, 0.1},
+    {"nothing left", 2'500, 5},
+    {"one ring", 5'000, 0},
+    {"overwrite", 7'000, 0.1},
+    {"reads", 150'000, 0.05},
+    {"users", 500, 0.5},
+    {"whole values", 1'500, 0.2},
+    {"revocation", 500, 0},
+    {"pipelines", 2'000, 0},
+    {"renames", 500, 0},
+    {"queries", 5'000, 0.2},
+    {"watches", 2'000, 0.2},
 };
 
 }  // namespace
@@ -46,11 +62,7 @@ TEST_CASE("clusters of every size keep their promises under whatever 200 seeds b
     INFO(std::string(bound.rule));
     CHECK(count.judged >= bound.judged_min);
     const double excused = 100.0 * static_cast<double>(count.all() - count.judged) / static_cast<double>(count.all());
-    // A known fault: `backups` excuses 0.103 %. The test fails when that grows, and when it is within the bound again.
-    const bool is_known_fault = std::string(bound.rule) == "backups";
-    CAPTURE(excused);
-    CHECK((excused > bound.excused_percent_max) == is_known_fault);
-    if (is_known_fault) CHECK(excused < 0.104);
+    CHECK(excused <= bound.excused_percent_max);
   }
   CHECK_MESSAGE(restored > 1000, "hardly any state of a backup was given back");
   CHECK_MESSAGE(resyncs > 10, "hardly any member returned from an exclusion");
