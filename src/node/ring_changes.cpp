@@ -130,7 +130,9 @@ void RingChanges::start(Cluster& cluster, Instant now, port::Outbox& out) {
 void RingChanges::take(Cluster& cluster, ring::Ring ring, Instant now, port::Outbox& out) {
   if (next_ && next_->epoch() >= ring.epoch()) return;
   // A former member that is stopping must not join again: it would carry the change beyond where it can be aborted.
-  if (cluster.stranger() && cluster.membership.self().state == wire::MemberState::left) return;
+  // It takes other rings, which its last requests need.
+  const bool joins_again = cluster.stranger() && ring.find(cluster.boot.node) != nullptr;
+  if (joins_again && cluster.membership.self().state == wire::MemberState::left) return;
   cluster.policy_age.on_decided(cluster.ring(), ring);
   if (is_new_lineage(cluster.ring(), ring)) {
     cluster.recovering.add_all_of(ring, cluster.boot.node, cluster.tickets, out);

@@ -60,6 +60,9 @@ foreach name, arguments : {
   # A restore sends a value that was deleted long ago, while the key moves to an empty replica.
   'a backup shows no value that was replaced long before': ['--seed', '1798750001874', '--backups', '--data-model', '--maintenance',
     '--no-collections', '--only', 'none'],
+  # A join begins in the millisecond in which a leave ends, while a watch reads through the node that has left.
+  'a former member finishes its requests under a new ring': ['--seed', '1799132001443', '--ring-changes', 'never', '--data-model',
+    '--maintenance', '--collections'],
   # A restored node knows a name only from the member that had it before.
   'can-stop does not take a member for its predecessor': ['--seed', '1798940001108', '--engine', 'sqlite', '--ring-changes', 'never',
     '--maintenance', '--stop-after', '13s'],
