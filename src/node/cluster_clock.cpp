@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::size_t clocks_max = 5;
 constexpr std::int64_t clock_tolerance_ms = 1000;
+/// A larger jump of a local clock leaves the samples usable, but so wide that they are taken again where possible.
+constexpr std::int64_t clock_jump_ms = 50;
 /// Two good clocks drift apart by at most one part in this many.
 constexpr std::int64_t drift_divisor = 5000;
 constexpr Duration clock_probe_pause = 1s;
@@ -56,7 +58,13 @@ std::optional<ClusterClock::Interval> ClusterClock::agreed_time(Instant now) con
 
 void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& out) {
   const WallTime before = std::exchange(wall_, wall);
-  if (elapsed(std::exchange(updated_, view.now), before, view.now).width() > clock_tolerance_ms) probed_.clear();
+  const Interval passed = elapsed(std::exchange(updated_, view.now), before, view.now);
+  if (passed.width() > clock_tolerance_ms) {
+    probed_.clear();
+  } else if (passed.width() > clock_jump_ms + passed.high / 3) {  // less may be a timer that drifts
+    probed_.clear();
+    std::erase_if(samples_, [&](const Sample& sample) { return can_probe(sample.node, view); });
+  }
   outdated_ = false;
   std::array<std::int64_t, clocks_max> lows{signed_ms(wall.unix_ms)};
   std::array highs = lows;

@@ -69,6 +69,20 @@ TEST_CASE("one wrong clock among three or more changes no life, and every status
     }
 }
 
+TEST_CASE("a clock that jumps by less than a second changes no life") {
+  for (const auto jump : {700ms, -700ms}) {
+    ExpiryScene scene(3);
+    scene.world.run_for(3100ms);
+    scene.world.host(0).clock().jump(jump);
+    scene.world.run_for(300ms);
+    scene.write(0, {.value = "v", .ttl_ms = 200});
+    scene.world.run_for(180ms);
+    CHECK(scene.values(0) == Values{"v"});
+    scene.world.run_for(40ms);
+    CHECK(scene.values(0).empty());
+  }
+}
+
 TEST_CASE("the wrong clock of a node that is down does not help a second one to shorten a life") {
   ExpiryScene scene(3);
   scene.world.host(2).clock().jump(-1min);
