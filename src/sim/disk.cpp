@@ -200,6 +200,11 @@ void Disk::keep_house(storage::Engine::Pace pace) {
 }
 
 void Disk::keep_house_when_idle() {
+  if (const Instant pause = worked_at_ + storage::Engine::pause_length;
+      engine_->awaits_pause() && pause > agenda_.now())
+    agenda_.at(pause, [this, life = life_, since = worked_at_] {
+      if (life == life_ && since == worked_at_ && !is_running_ && !stalled()) keep_house(storage::Engine::Pace::pause);
+    });
   if (std::exchange(idle_awaited_, true)) return;
   agenda_.at(worked_at_ + idle_after, [this, life = life_] {
     if (life != life_) return;

@@ -11,6 +11,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "base/time.hpp"
 #include "ring/key.hpp"
 #include "storage/disk_reads.hpp"
 #include "storage/row_summary.hpp"
@@ -207,11 +208,14 @@ class Engine {
   /// Without a transaction: `disk_full` if the disk was full and has no room yet, else begin() goes well again.
   virtual Result<> look_for_room() = 0;
 
-  enum class Pace : std::uint8_t { busy, idle };
+  enum class Pace : std::uint8_t { busy, pause, idle };
   /// Housekeeping between batches: cheap when there is nothing to do. `idle`: nobody waits.
   virtual Result<> maintain(Pace pace) = 0;
   /// The last maintain() has left work for the next one, since each takes a short step.
   virtual bool has_chores() const { return false; }
+  /// Returns whether to call maintain() with `pause` if no work comes within `pause_length`.
+  virtual bool awaits_pause() const { return false; }
+  static constexpr Duration pause_length = 20ms;
   /// Reads everything and looks for damage. A crash is no reason to: it takes as long as there is data.
   virtual Result<> check() = 0;
   /// Fails if another process has deleted, moved or replaced files that the next start needs. Takes little time: where

@@ -8,6 +8,7 @@
 
 #include "base/random.hpp"
 #include "ring/reserved_bucket.hpp"
+#include "sim/vfs/damage.hpp"
 #include "sim/vfs/log_files.hpp"
 #include "storage/bucket_index.hpp"
 #include "storage/log/disk_files.hpp"
@@ -91,6 +92,29 @@ class Logged {
   storage::LogEngineOptions options_;
   std::unique_ptr<LogEngine> engine_;
 };
+
+TEST_CASE("after a pause the loss of the block with the last vote is told from a torn end") {
+  for (const std::uint64_t later_rows : {0U, 1U, 7U, 8U, 9U})
+    for (const bool is_damaged : {false, true}) {
+      CAPTURE(later_rows);
+      Logged log({.segment_bytes = 65'536});
+      const auto pause = [&] { return !log.engine().awaits_pause() || log.engine().maintain(Engine::Pace::pause); };
+      log.write(0, 8);
+      CHECK_FALSE(log.engine().awaits_pause());
+      REQUIRE(log.engine().begin());
+      REQUIRE(log.engine().insert(*ring::Key::make_atomic("", "key"), "vote"));
+      REQUIRE(log.engine().commit());
+      REQUIRE(pause());
+      log.write(8, 8 + later_rows);
+      REQUIRE(pause());
+      log.mount.lose_power(Fate::nothing_survives());
+      log.kill();
+      if (is_damaged) damage_file(log.mount.files(), log.files("segment-").back(), 4096, Damage::zeroed_block);
+      REQUIRE(log.open().has_value() != is_damaged);
+      if (is_damaged) REQUIRE((log.salvage() && log.open()));
+      CHECK(log.whole_rows(8 + later_rows) >= (is_damaged ? 6 : 8 + later_rows));
+    }
+}
 
 TEST_CASE("a frame that turned bad is told from a torn end by any that came after it") {
   for (const std::uint64_t byte : {std::uint64_t{100}, std::uint64_t{800}}) {

@@ -12,7 +12,8 @@ void File::apply(const Change& change, Bytes& to) {
 }
 
 void File::write(std::uint64_t at, BytesView bytes) {
-  written_at_ = at;
+  constexpr std::size_t empty_frame_bytes = 64;
+  if (bytes.size() > empty_frame_bytes) written_at_ = at;
   written_up_to_ = std::max<std::uint64_t>(written_up_to_, at + bytes.size());
   bad_blocks_.erase(bad_blocks_.lower_bound(at / block_bytes),
                     bad_blocks_.lower_bound((at + bytes.size() + block_bytes - 1) / block_bytes));

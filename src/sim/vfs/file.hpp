@@ -24,7 +24,7 @@ class File {
   /// Returns the space that it takes: all but a hole at its end.
   std::uint64_t allocated() const { return std::min<std::uint64_t>(written_up_to_, cached_.size()); }
   void write(std::uint64_t at, BytesView bytes);
-  /// Returns the offset of the latest write.
+  /// Returns the offset of the latest write that is large enough to hold a row.
   std::uint64_t written_at() const { return written_at_; }
   void truncate(std::uint64_t size);
 

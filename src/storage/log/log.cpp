@@ -14,6 +14,16 @@
 
 namespace starling::storage::log {
 
+namespace {
+
+/// Rounds up to the unit in which disks lose data.
+std::uint64_t next_block(std::uint64_t offset) {
+  constexpr std::uint64_t disk_block = 4096;
+  return (offset + disk_block - 1) / disk_block * disk_block;
+}
+
+}  // namespace
+
 Log::Log(Files& files, const LogOptions& options)
     : files_(&files),
       options_(options),
@@ -190,6 +200,23 @@ Result<> Log::sync() {
   sound_ = synced;
   if (synced) proven_ = segment.end;
   return synced;
+}
+
+bool Log::needs_proof() const {
+  const Position end = next().begin();
+  return vote_end_.segment == end.segment && last_.offset < next_block(vote_end_.offset) && proven_ == end.offset &&
+         end != end_at_proof_;
+}
+
+Result<> Log::write_proof() {
+  if (!sound_ || !needs_proof()) return sound_;
+  end_at_proof_ = next().begin();
+  Segment& segment = segments_.rbegin()->second;
+  Bytes proof(frame_header_bytes, '\0');
+  seal_frame(proof, segment.head.mark, {.previous = ~last_.checksum, .proven = proven_});
+  auto written = write(segment, next_block(segment.end), proof);
+  if (!written && written.error().code == ErrorCode::disk_full) return {};
+  return sound_ = written ? wait_for([&] { return segment.file->sync(); }) : written;
 }
 
 Result<> Log::check_file(const Segment& segment) const {

@@ -73,6 +73,15 @@ class Log {
   LogStart end() const;
   /// Makes all appended frames durable. Fails like check_newest().
   Result<> sync();
+
+  /// Notes that the last frame holds a vote of Paxos, which must not be lost unnoticed.
+  void mark_vote() { vote_end_ = next().begin(); }
+  /// Returns whether damage to one block could remove a durable vote, and pass for a torn write.
+  bool needs_proof() const;
+  /// If so, syncs an empty frame in the block after the log's end, which proves the log durable. It is no part of the
+  /// log, and later frames overwrite it.
+  Result<> write_proof();
+
   /// Fails if the next start would not find the newest segment.
   Result<> check_newest();
   /// Checks the newest segment, and the next few of the others in turn.
@@ -154,6 +163,8 @@ class Log {
   Engine::WaitForDisk wait_by_;
   std::map<std::uint32_t, Segment> segments_;
   LastFrame last_;
+  Position vote_end_;
+  Position end_at_proof_;
   std::uint32_t proven_{};  ///< durable bytes of the newest segment
   std::uint64_t bytes_{};   ///< of all segments
   std::uint64_t written_{};

@@ -80,6 +80,7 @@ Result<> Store::begin() {
   frame_.assign(frame_header_bytes, '\0');
   changes_.clear();
   chunks_.clear();
+  has_vote_ = false;
   if (!saves_index()) labels_.buckets().prune();  // A saved index names each id once.
   in_transaction_ = true;
   return {};
@@ -89,6 +90,7 @@ Result<> Store::commit() {
   ensure(in_transaction_, "no transaction to commit");
   if (!changes_.empty())
     if (auto written = log_->append(frame_); !written) return written;
+  if (has_vote_) log_->mark_vote();
   for (const Place& place : chunks_) {
     log_->mark_cold(place);
     unsaved_chunk_bytes_ += place.size;
@@ -143,10 +145,12 @@ Result<> Store::save_manifest(std::vector<Engine::Record> records) {
 // --- Changes ----------------------------------------------------------------------------------
 
 Result<> Store::insert(TableId table, const ring::Key& key, BytesView row) {
+  has_vote_ |= key.kind == ring::KeyKind::atomic;
   return write({.table = table, .id = free_id(table, key.token), .erased = false, .key = key.bytes, .row = row});
 }
 
 Result<> Store::update(TableId table, const ring::Key& key, BytesView row) {
+  has_vote_ |= key.kind == ring::KeyKind::atomic;
   const auto slot = only_slot(table, key.token);
   SlotId id = slot ? slot->id : SlotId{};
   if (!slot) {

@@ -128,6 +128,7 @@ class Store {
   bool in_transaction_{};
   Bytes frame_;
   std::vector<Change> changes_;
+  bool has_vote_{};            ///< the current frame changes an atomic key, other than by compaction
   std::vector<Place> chunks_;  ///< in the current frame; evicted from the page cache after the sync
   Bytes shown_;                ///< the entry that a scan is at
   /// Reused buffers.
