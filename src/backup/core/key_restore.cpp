@@ -88,6 +88,15 @@ class KeyRestore {
     });
   }
 
+  /// Lets the join replace the key's other values, if that leaves exactly the saved ones. These then keep their dots,
+  /// by which a later increment changes or deletes them.
+  void supersede(causal::Object& current) const {
+    causal::Object rest = current;
+    std::erase_if(rest.siblings, [&](const auto& one) { return causal::is_value(one) && !joined_.find(one.dot); });
+    if (rest.siblings.size() < current.siblings.size() && shown(causal::join(joined_, rest)) == values_)
+      current = std::move(rest);
+  }
+
   void read(const Completion& done) {
     cluster_.get(saved_.key, on_success(done, [this, done](api::StoredState stored) {
                    auto current = decode_state(stored.states);
@@ -101,6 +110,7 @@ class KeyRestore {
                      differed_ = differs_;
                      has_seen_saved_ = std::ranges::all_of(
                          causal::live_dots(joined_), [&](causal::Dot dot) { return current->context.covers(dot); });
+                     if (replaces_ && !has_seen_saved_) supersede(*current);
                    }
                    joined_ = causal::join(std::move(joined_), *std::move(current));
                    if (!replaces_) after_join_ = shown(joined_);
