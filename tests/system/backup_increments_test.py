@@ -73,6 +73,15 @@ class Increments(secured.SecuredTest):
         self.cli(old, "restore", "2")
         self.assert_content(old, {"stays": "0", "changed": "2", "same": "0"})
 
+    def test_an_increment_applies_after_its_base_has_replaced_other_values(self) -> None:
+        self.take_chain()
+        for mode in "exact", "replace":
+            new = self.start(mode)
+            self.write(new, "stays changed gone1 gone2", "own")
+            self.cli(new, "restore", "0", f"--{mode}", "--yes")
+            self.cli(new, "restore", "2")
+            self.assert_content(new, {"stays": "0", "changed": "2"})
+
     def test_a_later_sibling_of_a_deleted_value_stays(self) -> None:
         self.take_chain()
         new = self.start("new")
@@ -120,6 +129,29 @@ class Increments(secured.SecuredTest):
         self.assertTrue(first.exists(), "only one chain is sound, so nothing is deleted")
         night(keep="1")
         self.assertEqual({path.name.partition("+")[0] for path in self.root.glob("backup-*")}, {newest.name})
+
+    def run_schedule(self, node: Any, code: int = 0, **variables: str) -> pathlib.Path:
+        self.write(node, "a", os.urandom(8).hex())
+        variables |= {"PATH": f"{pathlib.Path(secured.KVCLI).parent}:{os.environ['PATH']}",
+                      "STARLING_NODE": node.address}
+        done = subprocess.run([SCRIPT, self.root, "2"], env=variables, capture_output=True, text=True)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return pathlib.Path(done.stdout.strip())
+
+    def test_a_damaged_full_backup_displaces_no_sound_one_and_admits_no_other_cluster(self) -> None:
+        node, other = self.start("node"), self.start("other")
+        sound = self.run_schedule(node)
+        for name in "atomic-keys", "backup.json":
+            (self.run_schedule(node) / name).write_text("junk")
+            self.run_schedule(other, code=2)
+        self.run_schedule(node)
+        self.assertTrue(sound.exists())
+
+    def test_a_schedule_does_not_drop_encryption_after_damage(self) -> None:
+        node = self.start("node")
+        self.run_kvcli("backup", "keygen", "key")
+        (self.run_schedule(node, STARLING_ENCRYPT_TO=str(self.root / "key.pub")) / "backup.json").write_text("junk")
+        self.run_schedule(node, code=2)
 
 
 if __name__ == "__main__":
