@@ -69,6 +69,11 @@ class Secrets(secured.SecuredTest):
                 if text == self.key.read_text():
                     self.assertEqual(done.returncode, 2, "a truncated key passes for a valid configuration")
 
+    def test_a_misplaced_redis_password_is_not_shown(self) -> None:
+        address = f"127.0.0.1:{next(harness.PORTS)}"
+        for word in "--password=hunter2", f"--url=redis://:hunter2@{address}", f"redis://ann:hunter2@{address}":
+            self.assertNotIn("hunter2", self.run_kvcli("import-redis", f"redis://{address}", word, code=2).stderr)
+
 
 if __name__ == "__main__":
     harness.main()

@@ -29,6 +29,14 @@ std::vector<std::string> flags_at(const CLI::App* command) {
   return flags;
 }
 
+/// Drops the value of a flag and the login of a URL, which may be passwords.
+std::string without_password(std::string word) {
+  if (word.starts_with("--")) return word.substr(0, word.find('='));
+  const std::size_t scheme_end = word.find("://"), login_end = word.rfind('@');
+  if (login_end != word.npos && scheme_end < login_end) word.replace(scheme_end, login_end - scheme_end, "://[hidden]");
+  return word;
+}
+
 std::string unknown_word(const CLI::App& at, const std::string& word) {
   const bool flag = word.starts_with('-');
   const std::vector<std::string> commands = command_names(at);
@@ -79,7 +87,7 @@ std::string usage_message(const CLI::App* grammar, const CLI::Error& error) {
   // An unrecognised word may be the cause of a missing argument.
   const bool misread = is(CLI::ExitCodes::ExtrasError) || is(CLI::ExitCodes::RequiredError);
   if (misread && !unknown.empty())
-    words = unknown_word(at, unknown.front());
+    words = unknown_word(at, without_password(unknown.front()));
   else if (incomplete)
     words = missing(at, words) + "\n" + usage_of(*grammar);
   std::erase(words, '\0');
