@@ -347,6 +347,8 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
       std::ranges::any_of(*options.buckets, [](const std::string& name) { return name.contains(','); }))
     summary += ". A comma is part of a bucket's name: to export several buckets, repeat -b";
   environment.observer.note(summary);
+  if (options.file.ends_with(".gz"))
+    environment.observer.note("the file is not compressed, despite its name: for that, pipe 'kvcli export' to gzip");
   return outcome;
 }
 

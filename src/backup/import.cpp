@@ -47,6 +47,9 @@ class Import {
     }
     if (unselected_ > 0)
       observer_.note(count_keys(unselected_) + " of other buckets left out: --bucket selects among those of the file");
+    if (options_.buckets && read && !stopped())
+      for (const std::string& bucket : *options_.buckets)
+        if (!audited_.contains(bucket)) observer_.note("the input has no key of bucket " + quote_key(bucket));
     if (reported_ > reported_max) observer_.note(fmt::format("and {} more failed", reported_ - reported_max));
     if (read && !stopped()) report_nothing_imported();
     counts_.unit = records_.unit();

@@ -67,6 +67,12 @@ class ImportFiles(harness.SharedCluster):
         self.load(live)
         self.assertIn("there already", self.load(live))
 
+    def test_what_has_no_effect_is_named(self) -> None:
+        record = {"key": "a", "value": "1"}
+        self.assertRegex(self.load(self.records(record), "-b", self.bucket, "-b", "typo"), "no key of bucket .*typo")
+        self.assertIn("keep their TTLs", self.load(self.records(record | {"ttl_ms": 90_000})))
+        self.assertIn("not compressed", self.kvcli("export", "-b", self.bucket, "keys.jsonl.gz").stderr)
+
     def test_a_file_after_the_bucket(self) -> None:
         self.kvcli("-b", self.bucket, "put", "ann", "milk", "--ttl", "1h30m")
         self.assertEqual(self.kvcli("export", "-b", self.bucket, "users.jsonl").stdout, "")

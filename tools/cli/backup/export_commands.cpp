@@ -12,7 +12,7 @@
 namespace starling::cli {
 namespace {
 
-void summarise_import(const backup::ImportCounts& counts, backup::Observer& out) {
+void summarise_import(const backup::ImportCounts& counts, backup::Existing existing, backup::Observer& out) {
   const auto existed = [](std::uint64_t count) {
     return fmt::format("{} {} there already", backup::count_keys(count), count == 1 ? "was" : "were");
   };
@@ -29,6 +29,8 @@ void summarise_import(const backup::ImportCounts& counts, backup::Observer& out)
         counts.incomplete.count, counts.incomplete.count == 1 ? "has" : "have", counts.unit, counts.incomplete.first));
   if (counts.expired.count > 0) out.note(backup::count_keys(counts.expired.count) + " had expired");
   if (counts.failed.count > 0) out.note(backup::count_keys(counts.failed.count) + " failed");
+  if (counts.unchanged.count > 0 && existing != backup::Existing::replace)
+    out.note("values that were there keep their TTLs: --existing replace gives them those of the input");
 }
 
 ExitCode run_import(Session& session, const backup::ImportOptions& options) {
@@ -40,7 +42,7 @@ ExitCode run_import(Session& session, const backup::ImportOptions& options) {
     const auto counts = backup::import_keys(environment, options);
     if (!counts) return std::unexpected(counts.error());
     if (session.settings.format != Format::json) {
-      summarise_import(*counts, environment.observer);
+      summarise_import(*counts, options.existing, environment.observer);
       return {};
     }
     Json json{{"written", counts->written.count},
