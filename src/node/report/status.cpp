@@ -55,8 +55,9 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
     case wire::MemberState::alive: break;
   }
   if (!source.peers.reachable(update.node))
-    return port::Problem{title(update) + " is alive but this node has no connection to it",
-                         "check the network and firewalls between the two nodes' peer addresses, TCP as well as UDP"};
+    return port::Problem{title(update) + " was alive a moment ago, but this node has no connection to it",
+                         "start kvnode there if it has just stopped. Otherwise check the network and firewalls between "
+                         "the two nodes' peer addresses, TCP as well as UDP"};
   const auto lacking = source.impairments.recovering.find(update.node);
   if (lacking == source.impairments.recovering.end()) return std::nullopt;
   return recovering_problem(lacking->second.size(), title(update));

@@ -140,7 +140,7 @@ TEST_CASE_FIXTURE(Cluster, "a recovering replica is named, and counts toward no 
 
 TEST_CASE_FIXTURE(Cluster, "a node that is alive without a connection is a network to look at") {
   peers.gone.insert({2});
-  CHECK(says(status(), "alive but this node has no connection"));
+  CHECK(says(status(), "alive a moment ago, but this node has no connection"));
 }
 
 TEST_CASE_FIXTURE(Cluster,
