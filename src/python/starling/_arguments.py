@@ -65,7 +65,8 @@ def to_seconds(name: str, duration: object) -> float:
     if isinstance(duration, str) and duration and (parts := _DURATION.fullmatch(duration)):
         return sum(int(number) * ms for number, ms in zip(parts.groups("0"), _UNIT_MS.values())) / 1000
     if isinstance(duration, bool) or not isinstance(duration, (int, float)):
-        raise wrong_type(name, 'a number of seconds, a timedelta or a duration like "1h30m"', duration)
+        given = repr(duration) if isinstance(duration, str) else type(duration).__name__
+        raise TypeError(f'{name} must be a number of seconds, a timedelta or a duration like "1h30m", not {given}')
     return duration
 
 
@@ -86,7 +87,7 @@ def check_wait(name: str, wait: object) -> float:
 
 def check_ttl(ttl: object) -> int:
     """Returns milliseconds, and 0 for never."""
-    seconds = to_seconds("ttl", ttl)
+    seconds = math.inf if ttl == "never" else to_seconds("ttl", ttl)
     if not seconds > 0:
         raise ValueError("ttl must be more than 0 seconds; math.inf means that the value never expires")
     return 0 if seconds == math.inf else check_integer("ttl", max(round(seconds * 1000), 1))

@@ -67,7 +67,7 @@ std::string as_meant(std::string_view text, std::span<const Synonym> synonyms) {
 
 std::unexpected<Error> not_of_form(std::string_view text, std::string_view form, std::span<const Synonym> synonyms) {
   const std::string meant = as_meant(text, synonyms);
-  if (meant == text) return fail(ErrorCode::invalid, fmt::format("'{}' is too large", text));
+  if (!text.empty() && meant == text) return fail(ErrorCode::invalid, fmt::format("'{}' is too large", text));
   return fail(ErrorCode::invalid, meant.empty() ? fmt::format("'{}' is not {}", text, form)
                                                 : fmt::format("'{}' is not {}: write \"{}\"", text, form, meant));
 }

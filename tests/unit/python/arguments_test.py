@@ -12,7 +12,7 @@ from typing import Any
 from fake_cluster import FakeCluster
 
 import starling
-from starling._arguments import to_seconds
+from starling._arguments import check_ttl, to_seconds
 from starling._node import parse_addresses
 
 
@@ -112,7 +112,8 @@ class Spellings(unittest.TestCase):
         for text, seconds in ("500ms", 0.5), ("1h30m", 5400), ("7d", 604_800), (datetime.timedelta(minutes=1), 60):
             self.assertEqual(to_seconds("ttl", text), seconds)
         for text in "", "5", "30m1h", "1.5s", "-1s":
-            self.assertRaises(TypeError, to_seconds, "ttl", text)
+            self.assertRaisesRegex(TypeError, f"not {text!r}", to_seconds, "ttl", text)
+        self.assertEqual(check_ttl("never"), 0)
 
     def test_addresses_are_written_as_in_settings(self) -> None:
         self.assertEqual(parse_addresses("db-1, db-2:5000,[::1]"), [("db-1", 4701), ("db-2", 5000), ("::1", 4701)])
