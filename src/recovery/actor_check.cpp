@@ -83,7 +83,7 @@ void ActorCheck::divide(const std::vector<storage::ActorClaim>& claims, const ri
   for (const auto& claim : claims) {
     if (claim.partition.value >= ring.partitions()) continue;
     const wire::ActorCheck::Claim asked{claim.partition, claim.actor, claim.counter};
-    for (NodeId node : ring.preference_list(claim.partition)) ask(node, asked);
+    for (NodeId node : ring.owners(claim.partition)) ask(node, asked);
     for (NodeId node : ring::stand_ins_of(ring, claim.partition)) ask(node, asked);
   }
 }

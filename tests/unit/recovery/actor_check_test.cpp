@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "ring/change.hpp"
 #include "three_nodes.hpp"
 
 namespace starling::recovery_tests {
@@ -267,6 +268,20 @@ TEST_CASE("a node that may keep a write for a replica is asked too, and what it 
   CHECK_FALSE(node.check.done());
   node.reply(second, {PartitionId{1}});
   CHECK(node.doubted() == std::vector{PartitionId{1}});
+}
+
+TEST_CASE("the newcomer of a moving partition is asked too, since it may hold the only copy of a write") {
+  constexpr NodeId joiner{4};
+  const ring::Ring before = three_nodes();
+  std::vector<ring::Member> members(before.members().begin(), before.members().end());
+  members.push_back({joiner, "", 1, ring::Standing::joining});
+  ring::Assignment next = before.parts().present;
+  std::ranges::replace(next[0], third, joiner);
+  Starting node(ring::begin_change(before, members, next).value());
+  for (const NodeId replica : {second, third}) node.check.on_reply(replica, {.request = {1}}, node.ring, node.out);
+  REQUIRE_FALSE(node.check.done());
+  node.reply(joiner, {PartitionId{0}});
+  CHECK(node.doubted() == std::vector{PartitionId{0}});
 }
 
 }  // namespace starling::recovery_tests
