@@ -202,8 +202,10 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   for (const Inventory& inventory : page.inventories)
     if (auto dropped = drop_replaced(page.partition, inventory); !dropped) return std::unexpected(dropped.error());
   if (!page.seen) return Done{};
-  if (page.transferred) slot(page.partition).gained_ms = replaced_.now_ms();
-  if (!slot(page.partition).state.seen().covers(*page.seen)) verification_.invalidate(page.partition);
+  if (!slot(page.partition).state.seen().covers(*page.seen)) {
+    if (page.transferred) slot(page.partition).gained_ms = replaced_.now_ms();
+    verification_.invalidate(page.partition);
+  }
   slot(page.partition).unreceived.on_adopted(slot(page.partition).state.seen(), *page.seen);
   slot(page.partition).state.join_seen(*page.seen);
   touch(page.partition);

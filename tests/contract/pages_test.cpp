@@ -180,5 +180,22 @@ FOR_EACH_DISK("a page without rows is done at once") {
   CHECK(rows_of(store) == 0);
 }
 
+TEST_CASE("a transfer ends a replica's memory of replaced writes only if it has missed some") {
+  MemoryEngine engine;
+  Instant now;
+  Shard shard = Shard::open(engine, Random(1), {.digests = 16, .clock = [&] { return now; }}).value();
+  now = now + 1s;
+  const auto remembered_after = [&](const causal::Seen& seen) {
+    std::vector<Command> page{MergePage{here, {}, seen, true}};
+    REQUIRE(shard.run(page).at(0));
+    return std::get<GetAnswer>(shard.read(Get{here, named("k"), 1}).value()).write.remembered_ms;
+  };
+  causal::Seen seen;
+  seen.add({ActorId{7}, 1});
+  CHECK(remembered_after(seen) == 0);
+  now = now + 1s;
+  CHECK(remembered_after(seen) == 1000);
+}
+
 }  // namespace
 }  // namespace starling::test
