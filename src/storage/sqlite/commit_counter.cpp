@@ -19,7 +19,7 @@ std::optional<std::int64_t> count_in_main_file(const Database& database, std::in
   Bytes row(counter_tag.size() + sizeof(first_count), '\0');
   const std::int64_t offset = page * std::int64_t{page_bytes} - page_seal_bytes - std::ssize(row);
   const int code = file->pMethods->xRead(file, row.data(), static_cast<int>(row.size()), offset);
-  if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) return std::nullopt;
+  if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ && code != SQLITE_CORRUPT) return std::nullopt;
   if (code != SQLITE_OK || !row.starts_with(counter_tag)) return 0;
   return static_cast<std::int64_t>(from_big_endian(BytesView(row).substr(counter_tag.size())));
 }
