@@ -16,8 +16,10 @@ namespace starling::coordinator {
 namespace {
 
 Duration hedge_backoff(const ReplicaSet& replicas, const View& view) {
-  const bool may_queue = view.flow != nullptr && view.flow->has_slow_link(view.now);
-  return may_queue ? view.flow->hedge_backoff(replicas.nodes(), view.now) : Duration();
+  if (view.flow == nullptr) return {};
+  // While requests wait for the CPU, answers are late for that reason, and a hedge would double the cost of a read.
+  const Duration for_cpu = view.flow->loop().empty() ? 0ms : 100ms;
+  return for_cpu + (view.flow->has_slow_link(view.now) ? view.flow->hedge_backoff(replicas.nodes(), view.now) : 0ms);
 }
 
 }  // namespace

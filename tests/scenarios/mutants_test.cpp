@@ -22,7 +22,7 @@ constexpr std::uint64_t seeds = 500;
 /// moves where bugs show. For a bug that is not here it begins at 1.
 constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
     {Bug::actor_reused, 53},              {Bug::digest_over_values, 110},       {Bug::tombstone_dropped, 488},
-    {Bug::uncovered_row_current, 462},    {Bug::batch_not_undone, 30},          {Bug::digest_outdated, 143},
+    {Bug::uncovered_row_current, 481},    {Bug::batch_not_undone, 30},          {Bug::digest_outdated, 143},
     {Bug::generation_not_saved, 24},      {Bug::tombstone_counted, 7},          {Bug::reaped_without_proof, 9},
     {Bug::full_disk_not_started, 12},     {Bug::acknowledged_early, 114},       {Bug::seen_joined_before_rows, 9},
     {Bug::not_found_without_context, 9},  {Bug::read_by_one_fewer, 4},          {Bug::write_by_one_fewer, 27},

@@ -14,8 +14,8 @@ namespace starling::sim {
 namespace {
 
 struct Overloaded {
-  explicit Overloaded(OpenLoad::Config config, EngineKind engine = EngineKind::memory)
-      : world({.seed = 1, .hosts = 3, .engine = engine, .node = {}}), load(world, std::move(config)) {
+  explicit Overloaded(OpenLoad::Config config, EngineKind engine = EngineKind::memory, std::uint64_t seed = 1)
+      : world({.seed = seed, .hosts = 3, .engine = engine, .node = {}}), load(world, std::move(config)) {
     world.start_all();
     ensure(world.found(), "the cluster is founded");
     world.run_for(5s);
@@ -82,8 +82,8 @@ std::vector<Violation> hot_atomic_keys() {
 
 std::vector<Violation> large_values_on_slow_disks() {
   Verdict verdict;
-  for (const bool atomic : {false, true}) {
-    Overloaded cluster({.value_bytes = 125'000, .atomic = atomic}, EngineKind::log);
+  for (const auto& [seed, atomic] : {std::pair(1U, false), {1U, true}, {4U, false}, {4U, true}}) {
+    Overloaded cluster({.value_bytes = 125'000, .atomic = atomic}, EngineKind::log, seed);
     cluster.load.config().timeout = (1500ms + transfer_time(125'000)) * 9 / 10;  // the libraries' default
     cluster.limit_disks(500'000);
     cluster.check_with_capacity(4, verdict);
@@ -105,6 +105,21 @@ std::vector<Violation> small_reads() {
     Overloaded cluster({.value_bytes = 8, .atomic = atomic, .keys = 1001});
     cluster.read_over_links(30'000);
     cluster.check_with_capacity(atomic ? 500 : 1000, verdict);
+  }
+  return verdict.take();
+}
+
+std::vector<Violation> reads_on_slow_cpus() {
+  constexpr std::uint64_t capacity = 600;
+  Verdict verdict;
+  for (const bool atomic : {false, true}) {
+    Overloaded cluster({.value_bytes = 256, .atomic = atomic});
+    cluster.load.config().reads = true;
+    const std::uint64_t before = cluster.world.host(0).loop_units();
+    cluster.load.offer(capacity / 3, 3s);
+    const auto units = static_cast<Duration::rep>(cluster.world.host(0).loop_units() - before);
+    for (const HostIndex host : {0U, 1U, 2U}) cluster.world.host(host).limit_loop(Duration(1s) / units);
+    cluster.check_with_capacity(capacity, verdict);
   }
   return verdict.take();
 }
@@ -141,7 +156,7 @@ std::vector<Violation> pressure_seeds() {
 constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::disk_not_limited, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
-    {Bug::loop_not_limited, "goodput", "the load exceeds the event loops' rate", pressure_seeds<Pressure::cpu>},
+    {Bug::loop_not_limited, "goodput", "reads exceed the event loops' rate", reads_on_slow_cpus},
     {Bug::reads_not_limited, "goodput", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::page_asked_twice, "bulk", "a node joins over a narrow link", pressure_seeds<Pressure::join>},
