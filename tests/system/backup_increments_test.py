@@ -132,8 +132,8 @@ class Increments(secured.SecuredTest):
 
     def run_schedule(self, node: Any, code: int = 0, **variables: str) -> pathlib.Path:
         self.write(node, "a", os.urandom(8).hex())
-        variables |= {"PATH": f"{pathlib.Path(secured.KVCLI).parent}:{os.environ['PATH']}",
-                      "STARLING_NODE": node.address}
+        variables = {"PATH": f"{pathlib.Path(secured.KVCLI).parent}:{os.environ['PATH']}",
+                     "STARLING_NODE": node.address, **variables}
         done = subprocess.run([SCRIPT, self.root, "2"], env=variables, capture_output=True, text=True)
         self.assertEqual(done.returncode, code, done.stderr)
         return pathlib.Path(done.stdout.strip())
@@ -141,6 +141,9 @@ class Increments(secured.SecuredTest):
     def test_a_damaged_full_backup_displaces_no_sound_one_and_admits_no_other_cluster(self) -> None:
         node, other = self.start("node"), self.start("other")
         sound = self.run_schedule(node)
+        (self.root / "kvcli").symlink_to("/bin/false")
+        self.run_schedule(node, code=1, PATH=f"{self.root}:{os.environ['PATH']}")
+        self.assertEqual(list(self.root.glob("*.damaged")), [])
         for name in "atomic-keys", "backup.json":
             (self.run_schedule(node) / name).write_text("junk")
             self.run_schedule(other, code=2)
