@@ -60,6 +60,13 @@ foreach name, arguments : {
   # A restore sends a value that was deleted long ago, while the key moves to an empty replica.
   'a backup shows no value that was replaced long before': ['--seed', '1798750001874', '--backups', '--data-model', '--maintenance',
     '--no-collections', '--only', 'none'],
+  # One voter has lost its last log block, and the other is still starting.
+  'atomic keys are linearizable after lost state': ['--seed', '1799125002526', '--nodes', '3', '--data-model', '--lost-state'],
+  # Compaction meets a frame that is larger than the reserve.
+  'a node does not exit on a full disk': ['--seed', '1799125000453', '--ring-changes', 'never', '--backups', '--data-model'],
+  # Most members that a snapshot knows have left or been replaced.
+  'a restored node does not wait for former members': ['--seed', '1799125000334', '--ring-changes', 'always', '--backups',
+    '--data-model', '--maintenance'],
   # A join begins in the millisecond in which a leave ends, while a watch reads through the node that has left.
   'a former member finishes its requests under a new ring': ['--seed', '1799132001443', '--ring-changes', 'never', '--data-model',
     '--maintenance', '--collections'],
