@@ -7,7 +7,7 @@
 
 namespace starling {
 
-/// What can be expected to go wrong. The names are part of the client protocol (docs/reference/protocol.md); the
+/// What can be expected to go wrong. The names are part of the client protocol (docs/reference/errors.md); the
 /// numbers travel between nodes, so none is changed or used again.
 enum class ErrorCode {
   invalid = 0,             ///< the caller's fault; the message has the bound that was broken

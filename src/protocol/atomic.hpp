@@ -19,14 +19,14 @@ inline constexpr Option if_version{.name = "if_version", .type = Type::number, .
 inline constexpr Option if_absent{.name = "if_absent", .type = Type::flag, .since = "0.4.0",
     .help = "Only if the key does not exist", .flag = "--if-absent", .excludes = &if_version, .never_ignored = true};
 inline constexpr Option if_value{.name = "if_value", .type = Type::bytes, .since = "0.5.0",
-    .help = "Only if the key has this value, which also leaves the key's queue", .max = atomic_value_bytes_max,
-    .http = "if_value", .never_ignored = true};
+    .help = "Delete the key only if it has this value. If the value is waiting in the key's queue, cancel that wait",
+    .max = atomic_value_bytes_max, .http = "if_value", .never_ignored = true};
 inline constexpr Option keep_ttl{.name = "keep_ttl", .type = Type::flag, .since = "0.4.0",
     .help = "Keep the key's deadline", .http = "keep_ttl", .flag = "--keep-ttl", .flag_excludes = &ttl_ms,
     .never_ignored = true};
 inline constexpr Option queue_ms{.name = "queue_ms", .type = Type::duration, .since = "0.5.0",
-    .help = "With if_absent: wait so long in the key's queue to become its next value", .min = 1, .max = 60'000,
-    .http = "queue", .never_ignored = true};
+    .help = "With if_absent: if the key exists, keep the value in the key's queue for this long, to be stored when "
+            "its turn comes", .min = 1, .max = 60'000, .http = "queue", .never_ignored = true};
 inline constexpr Option in_collection{.name = "collection", .type = Type::bytes, .since = "0.6.0",
     .help = "The key is an atomic item of this collection", .http = "collection", .flag = "--collection",
     .feature = "item.atomic", .noun = "a collection"};

@@ -15,7 +15,8 @@ inline constexpr Option stored_key{.name = "key", .type = Type::bytes, .since = 
 inline constexpr Option state{.name = "state", .type = Type::opaque, .since = "0.2.0",
     .help = "A state as backup.read returned it"};
 inline constexpr Option rewind{.name = "rewind", .type = Type::number, .since = "0.2.0",
-    .help = "Write the state's N-th value anew, in place of the key's values", .min = 1, .max = integer_max >> 32};
+    .help = "Replace the key's values with the value that has this number in the state, counting from 1", .min = 1,
+    .max = integer_max >> 32};
 inline constexpr Option beside{.name = "beside", .type = Type::flag, .since = "0.2.0",
     .help = "With rewind: keep the key's values as siblings"};
 inline constexpr Option stored_value{.name = "value", .type = Type::bytes, .since = "0.3.0",
@@ -23,9 +24,9 @@ inline constexpr Option stored_value{.name = "value", .type = Type::bytes, .sinc
 inline constexpr Option uncompressed{.name = "uncompressed", .type = Type::flag, .since = "0.5.0",
     .help = "Store the values uncompressed, whatever the bucket's setting"};
 inline constexpr Option version_min{.name = "version_min", .type = Type::number, .since = "0.4.0",
-    .help = "The new version is at least this"};
+    .help = "The lowest version that the restored key may get"};
 inline constexpr Option receipts{.name = "receipts", .type = Type::opaque, .since = "0.5.0",
-    .help = "Receipts as atomic.scan_all returned them, to be added to the key's", .max = atomic_value_bytes_max};
+    .help = "Add these receipts, which atomic.scan_all returned, to the key", .max = atomic_value_bytes_max};
 inline constexpr Option atomic_type{.name = "type", .type = Type::bytes, .since = "0.5.0",
     .help = "The type of the value: string, hash, set, zset or list"};
 inline constexpr Option token_ranges{.name = "ranges", .type = Type::opaque, .since = "0.5.0",

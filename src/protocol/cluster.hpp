@@ -40,7 +40,8 @@ inline constexpr Option skip_checks{.name = "skip_checks", .type = Type::flag, .
 inline constexpr Option replica_count{.name = "replicas", .type = Type::number, .since = "0.5.0",
     .help = "The number of replicas of each key", .min = 1, .max = 16};
 inline constexpr Option allow_outage{.name = "allow_outage", .type = Type::flag, .since = "0.5.0",
-    .help = "Keys may lose their quorum; ask only whether all other members are healthy", .flag = "--allow-outage"};
+    .help = "Accept that keys become unavailable, and check only that all other members are healthy",
+    .flag = "--allow-outage"};
 inline constexpr Option plan_join{.name = "join", .type = Type::one_or_list, .since = "0.1.0",
     .help = "Plan for these nodes to join", .max = members_max, .flag = "--join"};
 inline constexpr Option plan_leave{.name = "leave", .type = Type::one_or_list, .since = "0.1.0",

@@ -13,13 +13,13 @@ inline constexpr Option collection{.name = "collection", .type = Type::bytes, .s
 inline constexpr Option item_value{.name = "value", .type = Type::bytes, .since = "0.5.0",
     .help = "The value of an item", .max = item_value_bytes_max, .noun = "a value"};
 inline constexpr Option range_start{.name = "start", .type = Type::bytes, .since = "0.5.0",
-    .help = "Only sort keys from this one on", .http = "start", .flag = "--start"};
+    .help = "The range begins at this sort key, and includes it", .http = "start", .flag = "--start"};
 inline constexpr Option range_end{.name = "end", .type = Type::bytes, .since = "0.5.0",
-    .help = "Only sort keys below this one", .http = "end", .flag = "--end"};
+    .help = "The range ends before this sort key", .http = "end", .flag = "--end"};
 inline constexpr Option reverse{.name = "reverse", .type = Type::flag, .since = "0.5.0",
     .help = "Begin with the highest sort key", .http = "reverse", .flag = "--reverse"};
 inline constexpr Option position{.name = "position", .type = Type::opaque, .since = "0.5.0",
-    .help = "Only changes after the watch that returned this", .http = "position", .flag = "--position"};
+    .help = "Resume from this position, which an earlier watch returned", .http = "position", .flag = "--position"};
 inline constexpr Option from_now{.name = "from_now", .type = Type::flag, .since = "0.5.0",
     .help = "Skip the items that exist already", .http = "from_now", .flag = "--from-now", .excludes = &position};
 

@@ -32,14 +32,14 @@ inline constexpr Option context{.name = "context", .type = Type::opaque, .since 
 inline constexpr Option request_id{.name = "request_id", .type = Type::request_id, .since = "0.1.0",
     .help = "Identifies a write across retries", .http = "request_id"};
 inline constexpr Option retry_age_ms{.name = "retry_age_ms", .type = Type::duration, .since = "0.4.0",
-    .help = "Marks a retry: the time since the first attempt. Needs request_id", .max = ttl_ms_max, .http = "retry_age",
-    .feature = "kv.retry_age"};
+    .help = "On a retry, the time since the first attempt was sent. It needs request_id", .max = ttl_ms_max,
+    .http = "retry_age", .feature = "kv.retry_age"};
 inline constexpr Option ttl_ms{.name = "ttl_ms", .type = Type::ttl, .since = "0.4.0",
     .help = "Expire after this time; without it, the bucket's default applies", .max = ttl_ms_max, .http = "ttl",
     .flag = "--ttl", .never_ignored = true, .feature = "kv.touch"};
 inline constexpr Option expires_ms{.name = "expires_ms", .type = Type::number, .since = "0.4.0",
-    .help = "The deadline in ms since 1970. A value past it still replaces others", .min = 1, .excludes = &ttl_ms,
-    .never_ignored = true, .feature = "kv.touch"};
+    .help = "When the value expires, in milliseconds since 1970. If that time has passed, the write still replaces "
+            "older values", .min = 1, .excludes = &ttl_ms, .never_ignored = true, .feature = "kv.touch"};
 inline constexpr Option replace{.name = "replace", .type = Type::flag, .since = "0.4.0",
     .help = "Overwrite every value in one request: the last write wins", .http = "replace", .flag = "--replace",
     .excludes = &context, .never_ignored = true, .feature = "kv.touch"};
@@ -54,15 +54,17 @@ inline constexpr Option large{.name = "large", .type = Type::flag, .since = "0.2
 inline constexpr Option raw{.name = "raw", .type = Type::flag, .since = "0.3.0",
     .help = "Return the bytes of the value, whatever the Accept header says"};
 inline constexpr Option other_kind{.name = "other_kind", .type = Type::flag, .since = "0.5.0",
-    .help = "If the key is absent, look for one of the other kind", .http = "other_kind"};
+    .help = "If a plain key is absent, report whether an atomic key has the same name, and vice versa",
+    .http = "other_kind"};
 inline constexpr Option for_write{.name = "for_write", .type = Type::level_or_flag, .since = "0.5.0",
-    .help = "The context is for a write of this level: read a majority, or as few replicas as the write needs"};
+    .help = "The read fetches the context for a write with this w. If no majority answers, it settles for w replicas"};
 inline constexpr Option prefix{.name = "prefix", .type = Type::bytes, .since = "0.1.0",
     .help = "Only keys with this prefix", .http = "prefix", .flag = "--prefix"};
 inline constexpr Option cursor{.name = "cursor", .type = Type::opaque, .since = "0.1.0",
-    .help = "Continue after the page that returned this", .http = "after"};
+    .help = "Continue from this cursor, which the previous page returned", .http = "after"};
 inline constexpr Option limit{.name = "limit", .type = Type::number, .since = "0.1.0",
-    .help = "The most items of a page", .min = 1, .max = batch_items_max, .fallback = 100, .http = "limit"};
+    .help = "The maximum number of items in a page", .min = 1, .max = batch_items_max, .fallback = 100,
+    .http = "limit"};
 inline constexpr Option keys_only{.name = "keys_only", .type = Type::flag, .since = "0.1.0", .help = "Omit the values",
     .http = "keys"};
 inline constexpr Option versions{.name = "versions", .type = Type::flag, .since = "0.4.0",

@@ -15,14 +15,15 @@ inline constexpr Option conflicts{.name = "conflicts", .type = Type::choice, .si
 inline constexpr Option default_ttl_ms{.name = "ttl_ms", .type = Type::ttl, .since = "0.4.0",
     .help = "The time to live of values that are written without one", .max = ttl_ms_max, .flag = "--ttl"};
 inline constexpr Option default_r{.name = "r", .type = Type::level_or_default, .since = "0.4.0",
-    .help = "The level of the bucket's reads", .flag = "-r"};
+    .help = "How many replicas must answer a read in this bucket, unless the request says otherwise", .flag = "-r"};
 inline constexpr Option default_w{.name = "w", .type = Type::level_or_default, .since = "0.4.0",
-    .help = "The level of the bucket's writes", .flag = "-w"};
+    .help = "How many replicas must store a write in this bucket, unless the request says otherwise", .flag = "-w"};
 inline constexpr Option item_kind{.name = "items", .type = Type::choice, .since = "0.6.0",
-    .help = "Atomic items have versions and conditions; only a bucket without items can change",
-    .choices = {"atomic", "plain"}, .flag = "--items", .feature = "item.atomic"};
+    .help = "The kind of the bucket's items. Atomic items allow conditional writes. The kind can change only while "
+            "the bucket has no items", .choices = {"atomic", "plain"}, .flag = "--items", .feature = "item.atomic"};
 inline constexpr Option compression{.name = "compression", .type = Type::choice, .since = "0.5.0",
-    .help = "How new values are stored; zstd unless it is set", .choices = {"zstd", "none"}, .flag = "--compression"};
+    .help = "How new values are compressed. The default is zstd", .choices = {"zstd", "none"},
+    .flag = "--compression"};
 inline constexpr Option defaults_only{.name = "defaults_only", .type = Type::flag, .since = "0.4.0",
     .help = "Omit the sizes, and the buckets without defaults"};
 inline constexpr Option user_name{.name = "name", .type = Type::bytes, .since = "0.4.0", .help = "The user"};
@@ -31,15 +32,15 @@ inline constexpr Option token_hash{.name = "token_hash", .type = Type::bytes, .s
 inline constexpr Option previous_token_hash{.name = "previous_token_hash", .type = Type::bytes, .since = "0.4.0",
     .help = "The hash of a second token that is valid too"};
 inline constexpr Option keep_old{.name = "keep_old", .type = Type::flag, .since = "0.4.0",
-    .help = "The replaced token stays valid", .flag = "--keep-old"};
+    .help = "Keep the old token valid beside the new one", .flag = "--keep-old"};
 inline constexpr Option token_expires_ms{.name = "expires_ms", .type = Type::number, .since = "0.5.0",
     .help = "When the token expires, in milliseconds since 1970", .feature = "user.expires"};
 inline constexpr Option previous_expires_ms{.name = "previous_expires_ms", .type = Type::number, .since = "0.5.0",
     .help = "When the second token expires", .feature = "user.expires"};
 inline constexpr Option if_current{.name = "if_current", .type = Type::flag, .since = "0.5.0",
-    .help = "Fail unless this is the user's newest token already, so that only the older one is dropped"};
+    .help = "Only revoke the user's older token. The call fails unless token_hash belongs to the newest token"};
 inline constexpr Option audited_action{.name = "action", .type = Type::choice, .since = "0.5.0",
-    .help = "What the following writes amount to", .choices = {"clear", "import"}};
+    .help = "The bulk action that the caller is about to perform", .choices = {"clear", "import"}};
 inline constexpr Option read_buckets{.name = "read", .type = Type::list, .since = "0.4.0",
     .help = "Permission to read these buckets", .max = granted_max, .flag = "--read"};
 inline constexpr Option write_buckets{.name = "write", .type = Type::list, .since = "0.4.0",

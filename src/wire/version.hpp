@@ -5,7 +5,7 @@
 namespace starling::wire {
 
 /// A version of the peer protocol. Each node speaks a range of them and says so in its hello; two nodes talk in the
-/// highest that both know. wire/fields.hpp says what exists since which version, docs/operate/upgrading.md which
+/// highest that both know. wire/fields.hpp says what exists since which version, docs/reference/deployment.md which
 /// release speaks what.
 ///
 /// 2: gossip says what each member runs; an object that is too large for a message goes in parts (causal/parts.hpp);
