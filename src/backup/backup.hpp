@@ -33,11 +33,15 @@ struct RestoreOptions : Selection {
   std::optional<bool> users;
 };
 /// Counts the keys and items of a restore by their Fate. A key that failed is in no count.
-struct RestoreCounts {
+struct FateCounts {
   std::uint64_t created{}, changed{}, unchanged{}, kept{}, atomic_kept{}, deleted{}, expired{}, removed{};
   std::uint64_t atomic_outliving{};
   std::uint64_t restored() const { return created + changed; }
-  friend bool operator==(const RestoreCounts&, const RestoreCounts&) = default;
+  friend bool operator==(const FateCounts&, const FateCounts&) = default;
+};
+/// Counts keys and items together.
+struct RestoreCounts : FateCounts {
+  FateCounts items;  ///< the items alone
 };
 /// Restores the selected keys into the cluster with this id, and fills `counts` even if it fails. Of a damaged backup
 /// it restores what is readable, then fails; an exact restore changes nothing then.

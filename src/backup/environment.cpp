@@ -94,4 +94,9 @@ std::string count_keys(std::uint64_t count) { return fmt::format("{} {}", count,
 
 std::string count_items(std::uint64_t count) { return fmt::format("{} {}", count, count == 1 ? "item" : "items"); }
 
+std::string count_keys_and_items(std::uint64_t total, std::uint64_t items) {
+  if (items == 0) return count_keys(total);
+  return (total > items ? count_keys(total - items) + " and " : "") + count_items(items);
+}
+
 }  // namespace starling::backup

@@ -90,6 +90,8 @@ std::string quote_key(std::string_view key);
 /// Returns "1 key" or "2 keys".
 std::string count_keys(std::uint64_t count);
 std::string count_items(std::uint64_t count);
+/// Returns "2 keys", "3 items" or "2 keys and 3 items". `total` includes the items.
+std::string count_keys_and_items(std::uint64_t total, std::uint64_t items);
 
 /// Fetches the next page while the caller writes the previous one, and retries through an outage.
 template <class Page>

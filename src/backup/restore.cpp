@@ -28,7 +28,7 @@ std::size_t weight_of(const SavedKey& saved) {
   return bytes;
 }
 
-void count_fate(RestoreCounts& counts, Fate fate, bool atomic) {
+void count_fate(FateCounts& counts, Fate fate, bool atomic) {
   switch (fate) {
     case Fate::created: ++counts.created; break;
     case Fate::changed: ++counts.changed; break;
@@ -167,11 +167,12 @@ class KeyWriter {
   }
 
  private:
-  std::function<void(api::Result<Fate>)> counted(const Completion& done, bool atomic) {
-    return on_success(done, [this, done, atomic](Fate fate) {
+  std::function<void(api::Result<Fate>)> counted(const Completion& done, ring::KeyKind kind) {
+    return on_success(done, [this, done, kind](Fate fate) {
       {
         const std::lock_guard lock(counting_);
-        count_fate(counts_, fate, atomic);
+        count_fate(counts_, fate, ring::is_register(kind));
+        if (ring::is_item(kind)) count_fate(counts_.items, fate, ring::is_register(kind));
       }
       done({});
     });
@@ -191,22 +192,24 @@ class KeyWriter {
     const BytesView bucket = client_names(saved.key).bucket;
     saved.latest_now = last_write_wins(defaults_, bucket);
     Cluster& cluster = uncompressed_.contains(bucket) ? uncompressed_cluster_ : cluster_;
+    const ring::KeyKind kind = ring::classify(saved.key);
     writer_.run(saved.key, weight_of(saved), [&](const Completion& done) {
-      restore_key(cluster, source_, std::move(saved), rule_, counted(done, false), origin_);
+      restore_key(cluster, source_, std::move(saved), rule_, counted(done, kind), origin_);
     });
     return true;
   }
 
   bool add_atomic(api::AtomicItem saved) {
     if (!continues()) return false;
+    const ring::KeyKind kind = ring::classify(register_name(saved));
     if (!can_hold(register_name(saved))) {
-      if (rule_.dry_run) counted([](const api::Result<void>&) {}, true)(Fate::created);  // it has declared no bucket
+      if (rule_.dry_run) counted([](const api::Result<void>&) {}, kind)(Fate::created);  // it has declared no bucket
       return true;
     }
     writer_.run(saved.key, saved.key.size() + saved.value.size() + saved.receipts.size(), [&](const Completion& done) {
       RestoreRule rule = rule_;
       if (rule.mode == RestoreMode::join && origin_.foreign_id != 0) rule.mode = RestoreMode::missing;
-      restore_atomic(environment_, rule, std::move(saved), counted(done, true), [this] { receipts_refused_ = true; });
+      restore_atomic(environment_, rule, std::move(saved), counted(done, kind), [this] { receipts_refused_ = true; });
     });
     return true;
   }
@@ -215,17 +218,19 @@ class KeyWriter {
     if (!continues()) return false;
     if (!can_hold(older.key) || tombstones_.contains(hash64(older.key))) return true;
     Cluster& cluster = uncompressed_.contains(client_names(older.key).bucket) ? uncompressed_cluster_ : cluster_;
+    const ring::KeyKind kind = ring::classify(older.key);
     writer_.run(older.key, weight_of(older), [&](const Completion& done) {
-      restore_deletion(cluster, std::move(older), rule_, counted(done, false), origin_);
+      restore_deletion(cluster, std::move(older), rule_, counted(done, kind), origin_);
     });
     return true;
   }
 
   bool delete_atomic(api::AtomicItem older) {
     if (!continues()) return false;
+    const ring::KeyKind kind = ring::classify(register_name(older));
     if (!can_hold(register_name(older))) return true;
     writer_.run(older.key, older.key.size() + older.value.size(), [&](const Completion& done) {
-      restore_atomic_deletion(environment_, rule_, std::move(older), counted(done, true));
+      restore_atomic_deletion(environment_, rule_, std::move(older), counted(done, kind));
     });
     return true;
   }
@@ -284,9 +289,9 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   BackupReader reader(chain, environment.observer, options, writer.visitor());
   reader.read_all([&] { return writer.continues(); });
   if (auto written = writer.finish(); !written || !reader.damaged()) return written;
-  return local_error(fmt::format("{} keys {}restored, but not all: the backup is {}", counts.restored(),
-                                 options.dry_run ? "would be " : "",
-                                 chain.front().metadata.finished() ? "damaged" : "unfinished"));
+  return local_error(fmt::format(
+      "{} {}restored, but not all: the backup is {}", count_keys_and_items(counts.restored(), counts.items.restored()),
+      options.dry_run ? "would be " : "", chain.front().metadata.finished() ? "damaged" : "unfinished"));
 }
 
 }  // namespace starling::backup

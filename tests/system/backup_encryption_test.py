@@ -66,7 +66,7 @@ class Encryption(secured.SecuredTest):
         self.assertIn("42 keys (1 atomic)", self.cli("backup", "full", *ENCRYPT, *OTHER, login=self.login))
         self.cli("-b", "secret-bucket", "delete", "secret-0")
         self.cli("atomic", "put", "secret-name", "secret-later")
-        self.assertIn("1 keys (1 atomic)", self.cli("backup", "next", "--incremental", "full", *OTHER, *ENCRYPT))
+        self.assertIn("1 key (1 atomic)", self.cli("backup", "next", "--incremental", "full", *OTHER, *ENCRYPT))
         for name in ("full", "next"):
             self.assert_hidden(name)
             self.assertIn("content was NOT checked", self.cli("backup", "verify", name))

@@ -42,9 +42,12 @@ class Items(secured.SecuredTest):
 
     def test_restore_modes_and_selections(self) -> None:
         saved = self.content(self.old)
-        self.assertIn("1 keys, 3 items", self.cli(self.old, "backup", "saved").stderr)
+        self.assertIn("1 key, 3 items", self.cli(self.old, "backup", "saved").stderr)
         self.assertEqual(json.loads((self.root / "saved/backup.json").read_text())["starling_backup"], 4)
         restore = self.new, "restore", "saved", "--yes"
+        self.assertIn("1 key and 3 items would be created", self.cli(*restore, "--dry-run").stderr)
+        self.assertIn("\n0 keys restored\n2 items were there already",
+                      self.cli(self.old, "restore", "saved", "--collection", "chat").stderr)
         self.assertEqual(self.counts(*restore, "--collection", "chat", "--prefix", "2"), {"created": 1})
         self.assertEqual(self.counts(*restore, "--prefix", "ch"), {"created": 2, "unchanged": 1})
         self.assertEqual(self.counts(*restore, "--bucket", "b"), {"created": 1})

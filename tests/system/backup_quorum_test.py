@@ -101,7 +101,7 @@ class Quorums(harness.SystemTest):
         unfinished = {name: value for name, value in self.metadata("saved").items() if name != "ended"}
         (self.root / "saved/backup.json").write_text(json.dumps(unfinished))
         self.kvcli(node, "put", "missed", "value")
-        self.assertIn("1 keys, ", self.kvcli(node, "backup", "saved"))
+        self.assertIn("1 key, ", self.kvcli(node, "backup", "saved"))
         self.assertIn("whole and sound", self.kvcli(node, "backup", "verify", "saved"))
 
 

@@ -34,11 +34,16 @@ def populated(column, **options):
     return cluster
 
 
+def keys_and_items(fate):
+    """Returns a pattern for the rest of "2 keys and 3 items FATE", where either part may be missing."""
+    return rf"(?:keys? and (\d+) items?|keys?|items?) {fate}"
+
+
 def expect_count(column, done, pattern, low, high=None):
-    """Checks the number before `pattern` in a command's messages."""
+    """Checks the number before `pattern` in a command's messages, plus any number that `pattern` captures."""
     with column.cell("reports"):
         count, claim = Range(low, low if high is None else high), re.search(rf"(\d+) {pattern}", done.stderr)
-        count.pin(claimed := int(claim[1]) if claim else 0)
+        count.pin(claimed := sum(map(int, claim.groups("0"))) if claim else 0)
         expect(claimed, count, f"the count in {done.stderr!r}")
 
 
@@ -50,7 +55,7 @@ def back_up(cluster, node=None):
     keys = len(truth.keys) - items
     for words in (["backup", directory], ["backup", "verify", directory]):
         done = cluster.kvcli(*words, node=node)
-        expect_count(cluster.column, done, r"keys \(", keys, keys + truth.uncounted)
+        expect_count(cluster.column, done, r"keys? \(", keys, keys + truth.uncounted)
         expect_count(cluster.column, done, "items", items, items + truth.expired_items)
     return directory, cluster.truth.copy()
 
@@ -83,7 +88,7 @@ def backup(column):
                       versions={name: version for name, version in saved.versions.items() if name not in saved.keys})
     for name, values in saved.keys.items():
         new.truth.write_back(name, values)
-    expect_count(column, new.kvcli("restore", directory), "keys? restored", len(saved.keys))
+    expect_count(column, new.kvcli("restore", directory), keys_and_items("restored"), len(saved.keys))
     return new.log_in(old.login)
 
 
@@ -96,10 +101,10 @@ def restore(column):
     returning = [name for name in saved.keys if is_atomic(name) and name not in truth.keys]
     for name in returning:
         truth.write_back(name, saved.keys[name])
-    expect_count(column, cluster.kvcli("restore", directory, node=behind), "keys? restored", len(returning))
+    expect_count(column, cluster.kvcli("restore", directory, node=behind), keys_and_items("restored"), len(returning))
     cluster.verify()
     done = cluster.kvcli("restore", directory, "--replace", "--yes", node=behind)
-    expect_count(column, done, "keys? restored", *overwrite_with(truth, saved))
+    expect_count(column, done, keys_and_items("restored"), *overwrite_with(truth, saved))
     truth.defaults |= saved.defaults
     return cluster
 
@@ -182,7 +187,7 @@ def fork(column):
         elif name in saved.keys:  # an atomic key keeps its value, and gets at least the saved version
             truth.keys[name][0].version = Range(saved.keys[name][0].version.low)
     truth.defaults = saved.defaults | truth.defaults
-    expect_count(column, staging.kvcli("restore", directory), "keys? restored", len(changed))
+    expect_count(column, staging.kvcli("restore", directory), keys_and_items("restored"), len(changed))
     staging.prefix = ""
     return staging
 

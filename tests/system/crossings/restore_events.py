@@ -3,7 +3,7 @@
 import pathlib
 
 from crossings.cluster import Cluster, Column, Node
-from crossings.events import back_up, change_ring, event, expect_count, populated, spare
+from crossings.events import back_up, change_ring, event, expect_count, keys_and_items, populated, spare
 from crossings.truth import Truth, expect, is_atomic
 
 
@@ -47,8 +47,8 @@ def undo_clear(column: Column) -> Cluster:
     for name in returning:
         cluster.truth.write_back(name, saved.keys[name])
     done = cluster.kvcli("restore", directory)
-    expect_count(column, done, "keys? restored", len(returning))
-    expect_count(column, done, "keys stay deleted", len(saved.keys) - len(returning))
+    expect_count(column, done, keys_and_items("restored"), len(returning))
+    expect_count(column, done, keys_and_items("stay deleted"), len(saved.keys) - len(returning))
     cluster.verify()
     restore_exactly(cluster, directory, saved, cluster.leave_one_behind())
     return cluster
@@ -80,7 +80,8 @@ def standby(column: Column) -> Cluster:
     second.truth = Truth(defaults=saved.defaults, users=saved.users, revoked_tokens=saved.revoked_tokens)
     for name, values in saved.keys.items():
         second.truth.write_back(name, values)
-    expect_count(column, second.kvcli("restore", newest, "--exact", "--yes"), "keys? restored", len(saved.keys))
+    expect_count(column, second.kvcli("restore", newest, "--exact", "--yes"), keys_and_items("restored"),
+                 len(saved.keys))
     second.log_in(production.login).verify()
 
     def follow(base: pathlib.Path, node: Node) -> pathlib.Path:

@@ -15,7 +15,7 @@ namespace {
 std::string format_counts(const backup::Metadata& metadata) {
   const backup::Counts& counts = metadata.counts;
   return fmt::format(
-      "{} keys{}, {}{}{}", counts.all_keys(),
+      "{}{}, {}{}{}", backup::count_keys(counts.all_keys()),
       counts.all_keys() > counts.keys ? fmt::format(" ({} atomic)", counts.all_keys() - counts.keys) : "",
       counts.all_items() > 0 ? backup::count_items(counts.all_items()) + ", " : "", bytes_in_words(counts.bytes),
       metadata.users > 0 ? " and " + backup::count_users(metadata.users) : "");

@@ -12,6 +12,8 @@
 namespace starling::cli {
 namespace {
 
+using backup::count_keys_and_items;
+using backup::FateCounts;
 using backup::RestoreMode;
 
 constexpr protocol::Option min_ttl_flag{
@@ -40,8 +42,8 @@ std::string selection_text(const backup::RestoreOptions& options) {
 ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster,
                           const RestoreArguments& arguments) {
   const bool same = metadata.cluster == cluster;
-  say(fmt::format("the backup of {} with {} {}keys{}, of {} cluster, {}", metadata.begun, metadata.counts.all_keys(),
-                  metadata.base ? "changed " : "",
+  say(fmt::format("the backup of {} with {} {}{}{}, of {} cluster, {}", metadata.begun, metadata.counts.all_keys(),
+                  metadata.base ? "changed " : "", metadata.counts.all_keys() == 1 ? "key" : "keys",
                   metadata.counts.all_items() > 0 ? " and " + backup::count_items(metadata.counts.all_items()) : "",
                   same ? "this" : "another", metadata.cluster));
   if (metadata.may_lack_writes())
@@ -79,26 +81,33 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
 
 /// Reports the keys that were not restored, by the reason.
 void summarise_others(const backup::RestoreCounts& counts, bool dry_run, backup::Observer& out) {
-  const auto note = [&](std::uint64_t count, std::string_view of_one, std::string_view of_several) {
-    if (count > 0) out.note(fmt::format("{} {}", backup::count_keys(count), count == 1 ? of_one : of_several));
+  const auto note = [&](std::uint64_t FateCounts::*fate, std::string_view of_one, std::string_view of_several) {
+    const std::uint64_t count = counts.*fate;
+    if (count > 0)
+      out.note(fmt::format("{} {}", count_keys_and_items(count, counts.items.*fate), count == 1 ? of_one : of_several));
   };
-  if (!dry_run) note(counts.unchanged, "was there already", "were there already");
-  note(counts.kept, "keeps a later write; --replace overwrites it", "keep later writes; --replace overwrites them");
-  note(counts.deleted, "stays deleted; --replace brings it back", "stay deleted; --replace brings them back");
-  if (!dry_run) note(counts.removed, "was deleted, as in the backup", "were deleted, as in the backup");
-  note(counts.expired, "had expired; --min-ttl brings it back", "had expired; --min-ttl brings them back");
+  if (!dry_run) note(&FateCounts::unchanged, "was there already", "were there already");
+  note(&FateCounts::kept, "keeps a later write; --replace overwrites it",
+       "keep later writes; --replace overwrites them");
+  note(&FateCounts::deleted, "stays deleted; --replace brings it back", "stay deleted; --replace brings them back");
+  if (!dry_run) note(&FateCounts::removed, "was deleted, as in the backup", "were deleted, as in the backup");
+  note(&FateCounts::expired, "had expired; --min-ttl brings it back", "had expired; --min-ttl brings them back");
+  const auto nouns = [&](std::uint64_t FateCounts::*fate) {
+    return counts.items.*fate == 0 ? "keys" : counts.items.*fate == counts.*fate ? "items" : "keys and items";
+  };
   if (counts.atomic_outliving > 0)
     out.note(
-        fmt::format("atomic keys that the backup deletes, but that were written here since or restored by a release "
+        fmt::format("atomic {} that the backup deletes, but that were written here since or restored by a release "
                     "before 0.6.0: {}; they stay, and --exact removes them",
-                    counts.atomic_outliving));
+                    nouns(&FateCounts::atomic_outliving), counts.atomic_outliving));
   if (counts.atomic_kept > 0)
-    out.note(fmt::format("atomic keys that keep another value: {}; --replace overwrites them", counts.atomic_kept));
+    out.note(fmt::format("atomic {} that keep another value: {}; --replace overwrites them",
+                         nouns(&FateCounts::atomic_kept), counts.atomic_kept));
 }
 
 std::string dry_run_text(const backup::RestoreCounts& counts) {
   return fmt::format("Dry run: {} would be created, {} changed, {} removed and {} left.",
-                     backup::count_keys(counts.created), counts.changed, counts.removed,
+                     count_keys_and_items(counts.created, counts.items.created), counts.changed, counts.removed,
                      counts.unchanged + counts.kept + counts.atomic_kept);
 }
 
@@ -125,7 +134,8 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
   if (!keys)
     observer.skipped(keys.error());
   else
-    observer.note(options.dry_run ? dry_run_text(counts) : backup::count_keys(counts.restored()) + " restored");
+    observer.note(options.dry_run ? dry_run_text(counts)
+                                  : count_keys_and_items(counts.restored(), counts.items.restored()) + " restored");
   summarise_others(counts, options.dry_run, observer);
   if (keys && !options.has_everything() && counts == backup::RestoreCounts{})
     observer.note(options.collection.empty() ? "the backup has no key with that bucket and prefix"
