@@ -25,7 +25,8 @@
 /// - **refused**: it holds an Error with `outcome == Outcome::refused`. Nothing happened, and it is
 ///   safe to try again later;
 /// - **in doubt**: it holds an Error with `outcome == Outcome::in_doubt`. Only a write ends so: some
-///   replicas may have it, and a later read may or may not show it. Read the key to find out.
+///   replicas may have it, and a later read may or may not show it. Repeat it only with the
+///   same request id, as docs/develop/errors-and-retries.md explains.
 ///
 /// No call throws (short of memory running out).
 namespace starling::api {

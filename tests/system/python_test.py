@@ -195,7 +195,7 @@ class UnderFaults(harness.SystemTest):
             self.client.put("k", "w", seen=None, timeout=2)
         error = failed.exception
         if isinstance(error, starling.InDoubt):
-            self.assertIn("read the key to find out", str(error))
+            self.assertIn("a new write unless it has the same request_id", str(error))
             self.assertTrue(error.request_id)
         else:
             self.assertIn("Nothing happened; try again a little later", str(error))

@@ -14,7 +14,8 @@ using Code = api::ErrorCode;
 /// The next step of a user who meets this error; empty where the message has it already.
 std::string_view advice(const api::Error& error) {
   if (error.outcome == api::Outcome::in_doubt)
-    return "The write may or may not have happened: read the key to see, and write again if it is not there.";
+    return "The write may have happened, or may still take effect later. Running the command again makes a new write,\n"
+           "so do that only if it is safe to write twice. With a longer --timeout, kvcli retries safely for longer.";
   switch (error.code) {
     case Code::connection_lost:
       return "Is a node running there? Start one with 'kvnode', or a local cluster of three with 'tools/cluster "

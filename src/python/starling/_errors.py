@@ -83,7 +83,8 @@ class InDoubt(Error):
 
     def _advice(self) -> str:
         acked = f"These nodes have it: {', '.join(self.acked)}. " if self.acked else ""
-        return acked + "The write may be there, or appear yet: read the key to find out."
+        return acked + ("The write may have happened, or may still take effect later. "
+                        "A repeat counts as a new write unless it has the same request_id.")
 
 
 class BatchFailed(Error):

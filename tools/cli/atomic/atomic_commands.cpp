@@ -224,7 +224,8 @@ ExitCode report_atomic_error(const api::Error& error) {
   const bool in_doubt = error.outcome == api::Outcome::in_doubt;
   if (!in_doubt && error.code != api::ErrorCode::unavailable) return report(error);
   say(fmt::format("kvcli: {} ({})", error.message, api::name_of(error.code)));
-  say(in_doubt ? "The write may or may not have been applied: check with 'kvcli atomic get KEY'."
+  say(in_doubt ? "The write may have been applied, or may still be applied later. Running the command again makes a\n"
+                 "new write, so do that only if it is safe to write twice."
                : "Atomic keys need a majority of their replicas. 'kvcli status' tells which nodes are missing.");
   return in_doubt ? ExitCode::in_doubt : ExitCode::unavailable;
 }
