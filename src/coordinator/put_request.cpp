@@ -313,7 +313,7 @@ void PutRequest::on_deadline(Step& step) {
   if (!answered_)
     leave_in_doubt(requester_,
                    committed_
-                       ? fmt::format("{} of {} nodes have acknowledged in time", holders().size(), set_->acks.needed())
+                       ? fmt::format("{} of {} nodes acknowledged in time", holders().size(), set_->acks.needed())
                        : "the first replica has not committed in time",
                    holders(), step.out);
   if (!committed_ && planted(Bug::late_commit_unowed)) return;
@@ -363,7 +363,7 @@ void PutRequest::answer_when_decided(Step& step) {
     answer_done(step);
   } else if (acks.lost_with(hopeful_places())) {
     leave_in_doubt(requester_,
-                   fmt::format("{} nodes have the write, {} are required; the others failed or are down",
+                   fmt::format("the write is on {} of the {} nodes required; the others failed or are down",
                                holders().size(), acks.needed()),
                    holders(), step.out);
     answered_ = true;

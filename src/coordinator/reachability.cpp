@@ -19,9 +19,9 @@ Result<void> enough_reachable(const ReplicaSet& replicas, const Quorum& quorum, 
   const auto reachable = reachable_places(replicas, step);
   const auto list = quorum.in_want(reachable);
   if (!list) return {};
-  return fail(ErrorCode::unavailable,
-              fmt::format("{} of {} replicas must answer, and {} are reachable", list->needed,
-                          Quorum::count(list->voters), Quorum::count(list->voters & reachable)));
+  const auto found = Quorum::count(list->voters & reachable);
+  return fail(ErrorCode::unavailable, fmt::format("{} of {} replicas must answer, and {} {} reachable", list->needed,
+                                                  Quorum::count(list->voters), found, found == 1 ? "is" : "are"));
 }
 
 bool awaits_joiner(PartitionId partition, const Step& step) {

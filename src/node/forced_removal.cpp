@@ -89,12 +89,14 @@ std::string price_of(const Cluster& cluster, std::span<const NodeId> gone, std::
   price += fmt::format(
       "{} can never be members again with their current directories: if started, they hand over their data and stop.",
       short_names_of(cluster, gone));
+  const std::size_t survivors = ring.members().size() - gone.size();
   if (const auto alive = alive_lately(cluster, gone, now); !alive.empty())
     price += fmt::format(
         " {} may be alive: this node has missed them for less than an hour. If the network is only partitioned, they "
         "may still serve clients, and this removal shuts them down: once reconnected, they hand over their data to "
-        "the {} that stay here, and stop.",
-        short_names_of(cluster, alive), cluster.ring().members().size() - gone.size());
+        "the {}, and stop.",
+        short_names_of(cluster, alive),
+        survivors == 1 ? "remaining member" : fmt::format("{} remaining members", survivors));
   return price;
 }
 

@@ -195,7 +195,7 @@ TEST_CASE("on the small side of a cut the network is named first, and what force
   CHECK(mentions(problems.front().what, "most likely the network to the others is cut"));
   const auto dry = std::get<port::ChangeReply>(scene.ask(0, {2, 3, 4}, true));
   CHECK(dry.alive_lately == std::vector<std::string>{"n2", "n3", "n4"});
-  CHECK(mentions(dry.may_be_lost, "they hand over their data to the 2 that stay here, and stop"));
+  CHECK(mentions(dry.may_be_lost, "they hand over their data to the 2 remaining members, and stop"));
 }
 
 TEST_CASE("two halves that each take the other for gone become two clusters, which never merge and say so") {

@@ -22,12 +22,12 @@ TEST_CASE("what requests have met is told with its reason and what to do, until 
   RequestFailures troubles;
   CHECK(troubles.problems(noon).empty());
   for (int i = 0; i < 30; ++i) troubles.record(failure(ErrorCode::timed_out), noon + i * 100ms);
-  troubles.record(failure(ErrorCode::unavailable, "2 of 3 replicas must answer, and 1 are reachable"), noon);
+  troubles.record(failure(ErrorCode::unavailable, "2 of 3 replicas must answer, and 1 is reachable"), noon);
 
   const auto found = troubles.problems(noon + 3s);
   REQUIRE(found.size() == 2);
   CHECK(found[0].what.find("1 request failed") == 0);
-  CHECK(found[0].what.find("1 are reachable") != std::string::npos);
+  CHECK(found[0].what.find("1 is reachable") != std::string::npos);
   CHECK(found[1].what.find("30 requests failed") == 0);
   CHECK(found[1].what.find("too few replicas answered in time") != std::string::npos);
   CHECK_FALSE(found[1].advice.empty());
