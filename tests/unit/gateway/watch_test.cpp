@@ -22,6 +22,14 @@ TEST_CASE("a watch is a get with a version, and waits for 30 s by default") {
   CHECK(web.newest<port::AtomicRequest>().timeout == 1min);
 }
 
+TEST_CASE("a watch over HTTP takes its version in the quotes of an ETag") {
+  http::HttpClient web;
+  CHECK(http::status_of(web.send(http::request("GET /v1/watch/k?version=%2277"))) == 400);
+  CHECK(http::status_of(web.send(http::request("GET /v1/watch/k?version=%22%22"))) == 400);
+  web.send(http::request("GET /v1/watch/k?version=%227%22"));
+  CHECK(web.newest<port::AtomicRequest>().watched_version == 7U);
+}
+
 TEST_CASE("waiting watches use neither the window nor the budget") {
   TestClient client;
   Budget& budget = client.gateway.budget;

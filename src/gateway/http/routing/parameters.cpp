@@ -15,6 +15,7 @@
 #include "gateway/decode.hpp"
 #include "gateway/http/routing/handles.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "protocol/atomic.hpp"
 #include "wire/msgpack_packer.hpp"
 
 namespace starling::gateway::http {
@@ -58,6 +59,9 @@ Result<> pack_text(wire::Packer& packer, const protocol::QueryParameter& paramet
     return fail(ErrorCode::invalid,
                 fmt::format("{} must be {}, not {}", parameter.name, expected, gateway::quoted(text)));
   };
+  // A version may come straight from an ETag header.
+  if (&option == &protocol::version && text.size() > 2 && text.starts_with('"') && text.ends_with('"'))
+    text = text.substr(1, text.size() - 2);
   using enum protocol::Type;
   switch (option.type) {
     case flag: return pack(read_flag(text), "true or false");
