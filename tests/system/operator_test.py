@@ -19,6 +19,7 @@ class Operator(harness.SystemTest):
         shown = subprocess.run([harness.KVNODE, "--help"], capture_output=True, text=True, check=True).stdout
         self.assertIn("--quorum.timeout DURATION", shown)
         self.assertIn("Default: 2s; from 10ms to 10m.", shown)
+        self.assertIn("changes it later. Range: from 1 to 16.", " ".join(shown.split()))
         printed = [harness.KVNODE, "--print-config", "--node.name", "b"]
         text = subprocess.run(printed, capture_output=True, text=True, check=True).stdout
         self.assertIn('\nname = "b"\n', text)

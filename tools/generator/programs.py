@@ -67,6 +67,8 @@ def setting_row(term: str, text: str) -> dict[str, str]:
     name, form, *reloads = term.removeprefix("--").split()
     meaning, _, rest = text.partition(" Default: ")
     default, _, bounds = rest.removesuffix(".").partition("; ")
+    if " Range: " in meaning:
+        meaning, _, bounds = meaning.removesuffix(".").partition(" Range: ")
     return {"Setting": code(name), "Value": code(*form.split("|")) + (bounds and f"; {bounds}"),
             "Default": code(default) or "unset", "A change needs": "reload" if reloads else "restart",
             "Meaning": escaped(meaning)}

@@ -49,6 +49,8 @@ std::string describe_key(const Key& key) {
   std::string meaning(key.help);
   if (const std::string value = key.get({}); !value.empty())
     meaning += fmt::format(" Default: {}{}{}.", value, key.bounds.empty() ? "" : "; ", key.bounds);
+  else if (!key.bounds.empty())
+    meaning += fmt::format(" Range: {}.", key.bounds);
   return meaning;
 }
 
