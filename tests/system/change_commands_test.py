@@ -319,6 +319,12 @@ class Commands(unittest.TestCase):
         self.assertIn(b"continues without this command", err)
         self.assertIn(b"cluster abort", err)
 
+    def test_replicas_that_get_no_new_owner_are_reported_as_dropped(self):
+        told = self.told(cluster_remove=report(moves=[{**move, "to": ""} for move in report()["moves"]]))
+        for flag in "--dry-run", "--yes":
+            out, _ = self.run_on(told, "cluster", "remove", "n2", "--force", flag)
+            self.assertIn("64 replicas of partitions are dropped", out)
+
     def test_a_forced_removal_tells_its_price_and_asks(self):
         told = self.told(cluster_remove=report(may_be_lost="what only n2 and n3 had"))
         forced = ("cluster.remove", [["n2", "n3"]], {"force": True})
@@ -398,8 +404,8 @@ class Commands(unittest.TestCase):
         self.assertIn("n4 12 of 76 120 12 MB 1.0 MB/s waits for n2, n3".split(), rows)
         self.assertIn(["n5", "127.0.0.1:9", ident("n5")], rows)
         self.assertIn("! n2 is down\n  → start it", out)
-        self.assertLess(out.index("! n2 is down"), out.index("No members any more"))
-        self.assertIn("No members any more: n0 (left)", out)
+        self.assertLess(out.index("! n2 is down"), out.index("Former members"))
+        self.assertIn("Former members: n0 (left)", out)
         shown = json.loads(self.run_on(node, "-f", "json", "cluster", "status", code=ERROR)[0])
         self.assertEqual((shown["change"]["newcomers"][0]["arrived"], shown["waiting"][0]["name"]), (12, "n5"))
         out, _ = self.run_on(node, "ring", "--partitions")

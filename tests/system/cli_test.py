@@ -346,7 +346,7 @@ class OneNode(harness.SystemTest):
         script = b'\xef\xbb\xbfput path "C:\\temp\\new"\r\nput list [b,c]\r\nput none ""\r\nget path\r\nget list\nget none\n'
         self.assertEqual(self.cli.text("shell", stdin=script), "C:\\temp\\new\n[b,c]\n\n")
         self.assertIn("--blind", self.cli.text("shell", stdin=b"help put\n"))
-        self.assertIn("Blanks separate words", self.cli.text("shell", stdin=b"help\n"))
+        self.assertIn("Spaces separate words", self.cli.text("shell", stdin=b"help\n"))
         ville = "put ville Orléans\r\nget ville\r\n"
         for lines, code, stored in [("utf-16", USAGE, b""), ("utf-16-le", USAGE, b""), ("cp1252", 0, b"Orl\xe9ans\n")]:
             done = self.cli.run("shell", stdin=ville.encode(lines))
@@ -450,7 +450,7 @@ class ThreeNodes(harness.SystemTest):
         Cli(new).text("cluster", "leave", "node4", "--wait")
         self.assertEqual(new.process.wait(harness.PATIENCE), 0)
         self.wait_until(lambda: cli.run("status").returncode == OK)
-        self.assertIn("No members any more: node4 (left)", cli.text("status"))
+        self.assertIn("Former members: node4 (left)", cli.text("status"))
 
     def test_a_read_of_nodes_that_hang_ends_in_time_and_says_so(self):
         nodes = self.cluster(gossip__probe_period="30s")  # they hang, and nobody has found out

@@ -66,7 +66,7 @@ class PlainKeys(CommandTest):
     def test_bucket_defaults_apply_unless_the_command_names_its_own(self):
         self.cli.text("bucket", "set", "cache", "--conflicts", "latest", "--ttl", "1h", "-r", "1", "-w", "all")
         self.assertRegex(self.cli.text("bucket", "list"), "cache +0 +0 B +latest +1h +1 +all")
-        self.cli.text("bucket", "set", "cache", "-r", "default")
+        self.assertNotIn("deadlines", self.cli.text("bucket", "set", "cache", "-r", "default"))
         self.assertEqual(self.lines("bucket", "list"),
                          [{"name": "cache", "keys": 0, "bytes": 0, "conflicts": "latest", "ttl_ms": HOUR,
                            "r": "default", "w": "all", "compression": "zstd"}])

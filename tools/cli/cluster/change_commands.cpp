@@ -159,9 +159,11 @@ api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments&
 void tell_begun(const Session& session, const Change& change, const api::ChangeReport& begun) {
   if (session.settings.format == Format::json) return print_json(json_of(begun));
   if (change.kind == Kind::abort) return print_line(fmt::format("Aborted: ring {}.", begun.epoch));
-  print_line(begun.moving == 0
-                 ? fmt::format("Done: ring {}, nothing moves.", begun.epoch)
-                 : fmt::format("Begun: ring {}, {} replicas of partitions move.", begun.epoch, begun.moving));
+  const bool only_drops =
+      !begun.moves.empty() && std::ranges::all_of(begun.moves, [](const auto& move) { return move.to.empty(); });
+  print_line(begun.moving == 0 ? fmt::format("Done: ring {}, nothing moves.", begun.epoch)
+                               : fmt::format("Begun: ring {}, {} replicas of partitions {}.", begun.epoch, begun.moving,
+                                             only_drops ? "are dropped" : "move"));
   tell_further_changes(begun);
   tell_warnings(begun);
 }

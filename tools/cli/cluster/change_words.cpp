@@ -106,6 +106,10 @@ void print_newcomers(const api::Status& status) {
 void print_report(const ChangeReport& report) {
   if (report.moving == 0) {
     print_line("Nothing moves.");
+  } else if (!report.moves.empty() &&
+             std::ranges::all_of(report.moves, [](const auto& move) { return move.to.empty(); })) {
+    print_line(fmt::format("{} replicas of partitions are dropped, and no other node takes them over.", report.moving));
+    tell_further_changes(report);
   } else {
     print_line(fmt::format("{} replicas of partitions move{}; with these members at least {} have to.", report.moving,
                            bytes_of(report), report.moves_least));

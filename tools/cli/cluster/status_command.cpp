@@ -53,7 +53,7 @@ void print_members(const std::vector<api::Member>& members, const Places& places
                member.release.empty() ? "-" : member.release, member.id, member.self ? "answered this" : ""});
   }
   table.print();
-  if (!former.empty()) print_line("No members any more: " + former);
+  if (!former.empty()) print_line("Former members: " + former);
 }
 
 void print_usage(const std::vector<api::Member>& members) {

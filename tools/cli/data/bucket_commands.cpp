@@ -28,8 +28,9 @@ ExitCode set_bucket(Session& session, api::Client& client, const BucketArguments
   const auto done = api::Buckets(client).set(arguments.name, arguments.defaults);
   if (!done) return report_policy_error(done.error(), "kvcli bucket list");
   print_policy_report(session, *done,
-                      done->changed ? "The defaults are set. Stored values keep their deadlines."
-                                    : "The bucket had these defaults already.",
+                      !done->changed ? "The bucket had these defaults already."
+                      : ttl          ? "The defaults are set. Stored values keep their deadlines."
+                                     : "The defaults are set.",
                       {{"name", json_bytes(arguments.name)}});
   if (done->changed && compress) say("Stored values keep their compression until they are written again.");
   if (done->changed && replace == true) say("Keys that already have siblings may now lose all but the latest.");

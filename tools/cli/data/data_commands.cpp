@@ -198,6 +198,8 @@ ExitCode remove(Session& session, api::Client& client, const WriteArguments& arg
   if (!context) return report(context.error());
   const api::WriteOptions options = arguments.options_in(session, *std::move(context));
   const auto written = arguments.with_keys(client, [&](auto&& keys) { return keys.remove(arguments.key, options); });
+  if (written && arguments.collection && written->siblings > 0)
+    say("the item still exists, because it was written after the context was read: read it again before you delete it");
   if (!written || arguments.collection) return show_written(session, arguments, written);
   mention_items(session, client, arguments.key, "clear");
   return show_written(session, arguments, written, mention_atomic_key(session, client, arguments.key, "delete"));

@@ -29,14 +29,13 @@ std::expected<std::string, std::string> take_quoted(std::string_view& line) {
     if (backslashes % 2 == 0) {
       line.remove_prefix(at + 1);
       if (line.empty() || blanks.find(line.front()) != blanks.npos) return word;
-      return std::unexpected(
-          fmt::format("put a blank after the closing {}, or \\{} for one within the word", quote, quote));
+      return std::unexpected(fmt::format(
+          "put a space after the closing {}, or write \\{} to include the quote in the word", quote, quote));
     }
     word += quote;
   }
   return std::unexpected(fmt::format(
-      "a word begins with {0} and no other {0} ends it; \\{0} is one within the word, \\\\{0} a backslash and its end",
-      quote));
+      "the closing {0} is missing. If the word ends with a backslash, double that backslash: \\\\{0}", quote));
 }
 
 /// Locates the quoted value in --flag="two words".
