@@ -113,6 +113,12 @@ class ClientLibrary(harness.SystemTest):
         self.run_it("sh", "-ec", shown("sh", "pkg-config --cflags").replace("g++", f"g++ {STRICT}"), **self.there)
         self.check("./shop", LD_LIBRARY_PATH=str(self.library))
 
+    def test_the_first_program_of_the_page_prints_its_value(self):
+        address = "{}:{}".format(*self.lone_node().client)
+        (self.project / "main.cpp").write_text(shown("cpp", "int main()").replace("127.0.0.1:4701", address))
+        self.run_it("sh", "-ec", shown("sh", "pkg-config --cflags"), **self.there)
+        self.assertEqual(self.run_it("./shop", LD_LIBRARY_PATH=str(self.library)), "hello\n")
+
     def test_pkg_config_gives_the_static_library_and_what_it_needs(self):
         flags = self.run_it("pkg-config", "--static", "--cflags", "--libs", "starling", **self.there)
         flags = flags.replace("-lstarling", "-l:libstarling.a")
