@@ -7,6 +7,11 @@
 
 namespace starling::coordinator {
 
+Progress ChangesRequest::begin(Step& step) {
+  survey_.reset();
+  return ItemReader::begin(step);
+}
+
 Progress ChangesRequest::read_next(Step& step) {
   const WatchPosition& at = position();
   storage::ItemScan scan{.range = request().range, .names = found_.names, .pass = {.known = at.known}};
@@ -20,16 +25,45 @@ Progress ChangesRequest::read_next(Step& step) {
 }
 
 Progress ChangesRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
-  if (round().scan.items->changed_since) {
-    if (auto valid = check_position(pages, step); !valid) return give_up(std::move(valid.error()), step);
-    if (request().from_now) return start_from_now(pages, step);
-    for (storage::ScanAnswer& page : pages)
-      if (page.lacks_deletes && !position().first_pass) page.seen = {};  // it does not speak for all that it has seen
-  }
-  return ItemReader::on_pages(std::move(pages), step);
+  if (!round().scan.items->changed_since) return ItemReader::on_pages(std::move(pages), step);
+  survey_ = std::make_unique<Survey>(std::move(pages));
+  for (const storage::ScanAnswer& page : survey_->pages) survey_->held.join(page.seen);
+  survey_->replicas = survey_->pages.size();
+  return continue_survey(step);
 }
 
-Result<> ChangesRequest::check_position(const std::vector<storage::ScanAnswer>& pages, const Step& step) {
+Progress ChangesRequest::on_extra_page(const storage::ScanAnswer* page, Step& step) {
+  if (!survey_) return Progress::waiting;
+  if (page == nullptr) return end_survey(step);
+  survey_->held.join(page->seen);
+  ++survey_->replicas;
+  return continue_survey(step);
+}
+
+/// A delivered write that these replicas lack is either on another, or lost. Only all of them together can tell.
+Progress ChangesRequest::continue_survey(Step& step) {
+  const Asking& asking = round().asking;
+  std::size_t awaited = 0;
+  for (std::uint32_t place = 0; place < asking.replicas().size(); ++place)
+    awaited += asking.awaited(asking.replicas()[place]) ? 1 : 0;
+  const bool can_tell = awaited > 0 && survey_->replicas + awaited == asking.replicas().size();
+  if (!can_tell || survey_->held.covers(position().known)) return end_survey(step);
+  step.wake_after(step.ttl() / 4);
+  return Progress::waiting;
+}
+
+Progress ChangesRequest::on_late(Step& step) { return survey_ ? end_survey(step) : ItemReader::on_late(step); }
+
+Progress ChangesRequest::end_survey(Step& step) {
+  Survey survey = std::move(*std::exchange(survey_, {}));
+  if (auto valid = check_position(survey, step); !valid) return give_up(std::move(valid.error()), step);
+  if (request().from_now) return start_from_now(survey.pages, step);
+  for (storage::ScanAnswer& page : survey.pages)
+    if (page.lacks_deletes && !position().first_pass) page.seen = {};  // it does not speak for all that it has seen
+  return ItemReader::on_pages(std::move(survey.pages), step);
+}
+
+Result<> ChangesRequest::check_position(const Survey& survey, const Step& step) {
   const auto expired = [](std::string_view cause) { return std::unexpected(position_expired(cause)); };
   const ring::Ring& ring = step.view.ring;
   WatchPosition& at = position();
@@ -38,20 +72,18 @@ Result<> ChangesRequest::check_position(const std::vector<storage::ScanAnswer>& 
       ring.policy().defaults_of(ring::split_item(request().range.collection)->bucket).replace, round().version};
   const bool is_new = at.first_pass && at.reached.empty();
   const WatchPosition::History before = at.history.value_or(WatchPosition::History{now.lineage, now.latest_wins});
-  causal::Seen held;
-  for (const storage::ScanAnswer& page : pages) held.join(page.seen);
-  const bool holds_all = held.covers(at.known);
+  const bool holds_all = survey.held.covers(at.known);
   if (holds_all && ring.policy().item_registers) at.history = now;
   if (is_new || planted(Bug::position_never_expires)) return {};
 
   if (before.lineage != now.lineage) return expired("the cluster was recovered, or members were removed by force");
   if (before.latest_wins != now.latest_wins) return expired("the bucket resolves conflicts differently now");
-  // A replica that was not read may have the writes. If it loses them or is removed, the partition's version changes.
-  const bool may_be_elsewhere = pages.size() < round().asking.replicas().size() &&
+  // A replica that has not answered may have the writes. If it is removed, the partition's version changes.
+  const bool may_be_elsewhere = survey.replicas < round().asking.replicas().size() &&
                                 (before.version == now.version || !ring.policy().item_registers);
   if (!holds_all && !may_be_elsewhere) return expired("the replicas lack writes that they had, as after a rollback");
   // A tombstone is reaped after all replicas have seen it, so any one that remembers it will do.
-  if (!at.first_pass && std::ranges::all_of(pages, &storage::ScanAnswer::lacks_deletes))
+  if (!at.first_pass && std::ranges::all_of(survey.pages, &storage::ScanAnswer::lacks_deletes))
     return expired("items may have been deleted since its position, and their tombstones are reaped");
   return {};
 }

@@ -22,6 +22,9 @@ class ChangesRequest final : public ItemReader {
         watches_(&watches),
         read_(std::make_unique<ItemWatches::Read>(std::move(read))) {}
 
+  Progress begin(Step& step);
+  Progress on_late(Step& step);
+
  private:
   /// The result of a page's first round.
   struct Found {
@@ -30,14 +33,24 @@ class ChangesRequest final : public ItemReader {
     causal::Seen seen;
   };
 
+  /// The first R pages of such a round, and what all replicas that have answered it hold.
+  struct Survey {
+    std::vector<storage::ScanAnswer> pages;
+    causal::Seen held{};
+    std::size_t replicas{};
+  };
+
   Progress read_next(Step& step) override;
   Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
+  Progress on_extra_page(const storage::ScanAnswer* page, Step& step) override;
+  Progress continue_survey(Step& step);
+  Progress end_survey(Step& step);
   Progress on_items(storage::ScanAnswer joined, Step& step) override;
   Progress deliver(storage::ScanAnswer joined, Step& step);
   Progress end_page(std::vector<port::ScanReply::Item> items, Step& step);
   Progress start_from_now(const std::vector<storage::ScanAnswer>& pages, Step& step);
   /// Fails if the consumer's copy can no longer be brought up to date. Otherwise records the present history.
-  Result<> check_position(const std::vector<storage::ScanAnswer>& pages, const Step& step);
+  Result<> check_position(const Survey& survey, const Step& step);
   port::ScanReply reply_with(std::vector<port::ScanReply::Item> items, bool more, const Step& step) const;
   Progress answer(const port::ClientReply& reply, Step& step);
   Progress give_up(Error error, Step& step) override;
@@ -47,6 +60,7 @@ class ChangesRequest final : public ItemReader {
 
   ItemWatches* watches_;
   std::unique_ptr<ItemWatches::Read> read_;
+  std::unique_ptr<Survey> survey_;  ///< while it waits for further replicas
   Found found_;
   bool began_pass_ = position().reached.empty();  ///< the pass began in this read
   bool is_quiet_ = began_pass_;                   ///< and no replica has named an item

@@ -156,7 +156,10 @@ Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) 
 
 Progress PageReader::take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step) {
   Asking& asking = round_->asking;
-  if (asking.won()) return Progress::waiting;
+  if (asking.won()) {
+    asking.failed(place, ErrorCode::timed_out);  // too late to count as read
+    return on_extra_page(page ? &*page : nullptr, step);
+  }
   if (const auto added = page ? add_page(*std::move(page), step.view.ring) : std::unexpected(page.error()); !added) {
     step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, asking.replicas()[place],
                     added.error().message);
@@ -189,6 +192,7 @@ Progress PageReader::on_ring(Step& step) {
 
 Progress PageReader::failed(std::uint32_t place, ErrorCode why, Step& step) {
   round_->asking.failed(place, why);
+  if (round_->asking.won()) return on_extra_page(nullptr, step);
   if (round_->asking.rings_differ()) step.wake_after(step.config.hedge_ceiling);
   return ask_more(step);
 }

@@ -59,6 +59,8 @@ class PageReader {
  private:
   /// Takes the pages once enough replicas have answered.
   virtual Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) = 0;
+  /// Takes the answer of a further replica after that; null if it has failed.
+  virtual Progress on_extra_page(const storage::ScanAnswer* /*page*/, Step& /*step*/) { return Progress::waiting; }
 
   void ask(std::uint32_t place, Step& step);
   Progress ask_more(Step& step);

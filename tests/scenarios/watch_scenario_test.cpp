@@ -152,6 +152,29 @@ TEST_CASE("watches: a position expires if a lone node returns to a snapshot unan
   CHECK(scene.restarts.contains("rollback"));
 }
 
+TEST_CASE("watches: a position expires if the only copy of a delivered write is lost") {
+  WatchScene scene;
+  Host& host = scene.world.host(0);
+  scene.append(2);
+  const auto snapshot = host.disk().copy();
+  for (const HostIndex other : {1, 2})
+    scene.world.host(other).misses = [](const wire::Message& message) {
+      return std::holds_alternative<wire::MergeRequest>(message);
+    };
+  scene.append(1);
+  scene.check_copy();
+  REQUIRE(scene.copy.size() == 3);
+  host.kill();
+  scene.world.run_for(1s);
+  scene.poll(0, 1);
+  CHECK(scene.restarts.empty());  // the write may yet return
+  host.disk().restore(snapshot);
+  host.start();
+  REQUIRE(scene.all_well(90s));
+  scene.check_copy(1);
+  CHECK(scene.copy.size() == 2);
+}
+
 TEST_CASE("watches: a restore that only removes a sibling is delivered") {
   WatchScene scene;
   const ring::Key key = WatchScene::item("k");
