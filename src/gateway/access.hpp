@@ -99,7 +99,7 @@ class Access {
   /// Returns whether all members can run Redis programs, which 0.4.0 cannot.
   bool runs_programs() const { return policy_.incarnations; }
   const auto& buckets() const { return policy_.buckets; }
-  bool allows_atomic_items() const { return policy_.item_registers; }
+  const ring::Policy& policy() const { return policy_; }
   bool has_atomic_items() const { return has_atomic_items_; }
   bool has_atomic_items(BytesView bucket) const {
     return has_atomic_items_ && policy_.defaults_of(bucket).atomic_items;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
-#include "gateway/collection_names.hpp"
 #include "gateway/guard.hpp"
 #include "gateway/requests.hpp"
 #include "port/version_context.hpp"
@@ -19,8 +17,7 @@ std::unexpected<Error> not_for_atomic_items(std::string_view what) {
 
 /// Returns the part that a put and a touch have in common.
 Result<port::AtomicRequest> register_write(RegisterOperation::Kind kind, const auto& write) {
-  if (write.w.kind == QuorumLevel::Kind::all || write.w.number > 2)
-    return not_for_atomic_items("other write level than a majority");
+  if (ring::may_exceed_majority(write.w)) return not_for_atomic_items("other write level than a majority");
   RegisterOperation operation{
       .kind = kind, .ttl_ms = write.ttl_ms, .request_id = write.request_id, .retry_age_ms = write.retry_age_ms};
   add_delay(operation, write.delay_ms);
@@ -121,23 +118,6 @@ void write_on_condition(Task& task, op::Put put) {
     task.finish(Conflict{{ErrorCode::invalid, fault + ": nothing was written"}});
   };
   task.send(Purpose::client, *std::move(request), std::move(finish));
-}
-
-void set_item_kind(Task& task, const port::PolicyRequest& request, const Bytes& cursor) {
-  const ring::BucketChange& change = request.change.bucket;
-  const Access& access = task.gateway().access;
-  if (change.atomic_items == access.has_atomic_items(change.bucket) || !access.allows_atomic_items())
-    return task.forward(request);
-  task.call().options.r = {QuorumLevel::Kind::quorum};
-  list_collections(task, {.bucket = change.bucket, .cursor = cursor}, [&task, request](port::ScanReply&& page) {
-    if (!page.items.empty())
-      return task.fail({ErrorCode::invalid,
-                        fmt::format("the bucket has items, as in collection {}, and they cannot change their kind: "
-                                    "use a new bucket, or delete them first",
-                                    gateway::quoted(page.items.front().key))});
-    if (page.cursor.empty()) return task.forward(request);
-    set_item_kind(task, request, page.cursor);
-  });
 }
 
 }  // namespace starling::gateway

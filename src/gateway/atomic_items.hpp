@@ -21,7 +21,4 @@ void wrap_atomic_items(port::ScanReply& page);
 /// Runs a write with op::Put::if_version or a precondition.
 void write_on_condition(Task& task, op::Put put);
 
-/// Changes the kind of a bucket's items, unless it has some: they would be hidden.
-void set_item_kind(Task& task, const port::PolicyRequest& request, const Bytes& cursor = {});
-
 }  // namespace starling::gateway

@@ -9,7 +9,7 @@ namespace {
 
 class CollectionNames final : public Task::State {
  public:
-  CollectionNames(Task& task, Bytes bucket, Then<port::ScanReply&&> then)
+  CollectionNames(Task& task, Bytes bucket, Then<port::ClientReply&&> then)
       : task_(task), bucket_(std::move(bucket)), then_(std::move(then)) {}
 
   void start(port::ScanRequest request) {
@@ -46,7 +46,8 @@ class CollectionNames final : public Task::State {
     ++running_;
     task_.send(Purpose::client, std::move(request), [this, take = std::move(take)](port::ClientReply&& reply) {
       auto* page = std::get_if<port::ScanReply>(&reply);
-      if (page == nullptr) return task_.finish_with(std::move(reply));
+      if (!then_) return;  // another read has failed
+      if (page == nullptr) return std::exchange(then_, {})(std::move(reply));
       take(std::move(*page));
       if (--running_ > 0) return;
       std::erase_if(page_.items, [](const port::ScanReply::Item& name) { return name.deleted; });
@@ -57,14 +58,14 @@ class CollectionNames final : public Task::State {
 
   Task& task_;
   Bytes bucket_;
-  Then<port::ScanReply&&> then_;
+  Then<port::ClientReply&&> then_;
   port::ScanReply page_;
   std::size_t running_{};
 };
 
 }  // namespace
 
-void list_collections(Task& task, const op::Scan& scan, Then<port::ScanReply&&> then) {
+void list_collections(Task& task, const op::Scan& scan, Then<port::ClientReply&&> then) {
   task.make<CollectionNames>(scan.bucket, std::move(then)).start(scan_request(scan, task.options()));
 }
 

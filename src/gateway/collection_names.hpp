@@ -5,7 +5,7 @@
 namespace starling::gateway {
 
 /// Finds a page of the names of a bucket's collections in the name indexes, and keeps those of which a query finds an
-/// item. A failure ends the task.
-void list_collections(Task& task, const op::Scan& scan, Then<port::ScanReply&&> then);
+/// item. Passes on the page, or the first failure.
+void list_collections(Task& task, const op::Scan& scan, Then<port::ClientReply&&> then);
 
 }  // namespace starling::gateway

@@ -13,6 +13,7 @@
 #include "gateway/collection_names.hpp"
 #include "gateway/conceal.hpp"
 #include "gateway/delete_range.hpp"
+#include "gateway/item_kind.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/download.hpp"
@@ -256,7 +257,8 @@ struct Start {
   void operator()(op::Scan& scan) const {
     if (auto revealed = reveal_cursor(task.gateway(), scan.cursor); !revealed) return task.fail(revealed.error());
     if (scan.collections)
-      return list_collections(task, scan, [self = &task](port::ScanReply&& page) { self->finish(std::move(page)); });
+      return list_collections(task, scan,
+                              [self = &task](port::ClientReply&& page) { self->finish_with(std::move(page)); });
     sign(scan.bucket == port::every_bucket ? Bytes() : ring::join_names(scan.bucket, {}));
     if (scan.all_pages) return scan_pages(task, std::move(scan));
     options.omits_items ? scan_for_older_export(task, scan) : send(checks(scan), scan_request(scan, options));

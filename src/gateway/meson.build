@@ -34,8 +34,9 @@ page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_
 # The entry point and all behind it. The simulator links these objects with its own core.
 gateway_core_lib = static_library('gateway_core',
   'access.cpp', 'arguments.cpp', 'audit.cpp', 'batch.cpp', 'budget.cpp', 'channel.cpp', 'conceal.cpp', 'conversation.cpp',
-  'atomic_items.cpp', 'collection_names.cpp', 'delete_range.cpp', 'execute.cpp', 'guard.cpp', 'older_export.cpp', 'older_program.cpp', 'operation.cpp', 'other_kind.cpp', 'precondition.cpp', 'requests.cpp', 'task.cpp',
-  'user_limits.cpp', 'handlers/buckets.cpp', 'handlers/users.cpp',
+  'atomic_items.cpp', 'collection_names.cpp', 'delete_range.cpp', 'execute.cpp', 'guard.cpp', 'item_kind.cpp',
+  'older_export.cpp', 'older_program.cpp', 'operation.cpp', 'other_kind.cpp', 'precondition.cpp', 'requests.cpp',
+  'task.cpp', 'user_limits.cpp', 'handlers/buckets.cpp', 'handlers/users.cpp',
   'large/active_uploads.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp',
   'large/chunk_write.cpp', 'large/find_end.cpp', 'large/signature.cpp', 'large/sweep.cpp',
   'large/upload.cpp', 'large/upload_token.cpp',

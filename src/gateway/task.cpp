@@ -7,6 +7,7 @@
 #include "base/error_table.hpp"
 #include "gateway/atomic_items.hpp"
 #include "gateway/channel.hpp"
+#include "gateway/item_kind.hpp"
 
 namespace starling::gateway {
 
@@ -56,6 +57,7 @@ Guard& Task::guard() const { return channel_.guard(); }
 void Task::send(Purpose purpose, port::ClientRequest&& request, Then<port::ClientReply&&> then) {
   if (finished_) return;
   if (gateway().access.has_atomic_items() && send_to_atomic_item(*this, request, then)) return;
+  guard_item_write(gateway(), request, then);
   Budget& budget = gateway().budget;
   Step step{.task = this, .purpose = purpose, .then = std::move(then), .bytes = payload_of(request)};
   // The charge for a value moves from the task to the request that writes it.

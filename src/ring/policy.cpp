@@ -43,22 +43,30 @@ Result<> check_bucket(BytesView bucket, const BucketDefaults& defaults) {
   for (const QuorumLevel level : {defaults.r, defaults.w})
     if ((level.kind == QuorumLevel::Kind::number) != (level.number != 0))
       return fail(ErrorCode::invalid, "a bucket's r and w are one, quorum, all, or a number from 1");
+  if (defaults.atomic_items && may_exceed_majority(defaults.w))
+    return fail(ErrorCode::invalid,
+                "atomic items are written to a majority, so their bucket cannot have a higher w: set it to 'quorum'");
   return check_ttl(defaults.ttl_ms);
 }
 
 BucketDefaults changed_defaults(const BucketDefaults& old, const BucketChange& change) {
+  const std::uint64_t pending = change.kind_change != 0 ? change.kind_change : old.kind_change;
   return {change.replace.value_or(old.replace),
           change.ttl_ms.value_or(old.ttl_ms),
           change.r.value_or(old.r),
           change.w.value_or(old.w),
           change.compress.value_or(old.compress),
-          change.atomic_items.value_or(old.atomic_items)};
+          change.atomic_items.value_or(old.atomic_items),
+          change.atomic_items ? 0 : pending};
 }
 
-void change_bucket(Policy& policy, const BucketChange& change) {
+Result<> change_bucket(Policy& policy, const BucketChange& change) {
   BucketDefaults& defaults = policy.buckets[change.bucket];
+  if (change.atomic_items == !defaults.atomic_items && change.kind_change != defaults.kind_change)
+    return fail(ErrorCode::unavailable, "another command has set the bucket's kind of items meanwhile: try again");
   defaults = changed_defaults(defaults, change);
   if (defaults == BucketDefaults{}) policy.buckets.erase(change.bucket);
+  return {};
 }
 
 /// The messages omit the bad name, which may be a token pasted in the wrong place.
@@ -201,7 +209,8 @@ Result<> check_policy(const Policy& policy) {
   for (const auto& [bucket, defaults] : policy.buckets) {
     if (auto valid = check_bucket(bucket, defaults); !valid) return valid;
     if (!defaults.compress && !policy.incarnations) return needs_upgrade("compression settings");
-    if (defaults.atomic_items && !policy.item_registers) return needs_upgrade("atomic items");
+    if ((defaults.atomic_items || defaults.kind_change != 0) && !policy.item_registers)
+      return needs_upgrade("atomic items");
   }
   if (encode(policy).size() > policy_bytes_max)
     return fail(ErrorCode::invalid,
@@ -219,7 +228,7 @@ Result<Policy> apply(Policy policy, const PolicyChange& change) {
   const bool of_bucket = change.kind == ChangeKind::set_bucket;
   auto valid = check_upgraded(policy, of_bucket ? "bucket defaults" : "users");
   if (valid) valid = check_change(change);
-  if (valid && of_bucket) change_bucket(policy, change.bucket);
+  if (valid && of_bucket) valid = change_bucket(policy, change.bucket);
   if (valid && !of_bucket) valid = change_users(policy.users, change);
   if (valid) valid = check_policy(policy);
   if (!valid) return std::unexpected(std::move(valid.error()));

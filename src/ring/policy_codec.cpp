@@ -87,15 +87,17 @@ User read_user(ByteReader& in) {
 constexpr std::uint8_t replace_flag = 1;
 constexpr std::uint8_t uncompressed_flag = 2;
 constexpr std::uint8_t atomic_items_flag = 4;
+constexpr std::uint8_t kind_change_flag = 8;
 
 void write_defaults(ByteWriter& out, const BucketDefaults& defaults) {
   out.byte((defaults.replace ? replace_flag : 0) | (defaults.compress ? 0 : uncompressed_flag) |
-           (defaults.atomic_items ? atomic_items_flag : 0));
+           (defaults.atomic_items ? atomic_items_flag : 0) | (defaults.kind_change != 0 ? kind_change_flag : 0));
   out.varint(defaults.ttl_ms);
   for (const QuorumLevel level : {defaults.r, defaults.w}) {
     out.byte(static_cast<std::uint8_t>(level.kind));
     out.varint(level.number);
   }
+  if (defaults.kind_change != 0) out.varint(defaults.kind_change);
 }
 
 QuorumLevel read_level(ByteReader& in) {
@@ -107,10 +109,14 @@ QuorumLevel read_level(ByteReader& in) {
 
 BucketDefaults read_defaults(ByteReader& in) {
   const std::uint8_t flags = in.byte();
-  const BucketDefaults defaults{
-      (flags & replace_flag) != 0,     in.varint(), read_level(in), read_level(in), (flags & uncompressed_flag) == 0,
-      (flags & atomic_items_flag) != 0};
-  in.require(flags <= (replace_flag | uncompressed_flag | atomic_items_flag) && defaults != BucketDefaults{});
+  const BucketDefaults defaults{(flags & replace_flag) != 0,
+                                in.varint(),
+                                read_level(in),
+                                read_level(in),
+                                (flags & uncompressed_flag) == 0,
+                                (flags & atomic_items_flag) != 0,
+                                (flags & kind_change_flag) != 0 ? in.varint() : 0};
+  in.require(flags / kind_change_flag == (defaults.kind_change != 0 ? 1 : 0) && defaults != BucketDefaults{});
   return defaults;
 }
 
@@ -122,7 +128,7 @@ std::size_t policy_size_bound(const Policy& policy) {
     for (const auto* buckets : {&user.grants.read, &user.grants.write})
       for (const Bytes& bucket : *buckets) size += varint_bytes_max + bucket.size();
   }
-  for (const auto& entry : policy.buckets) size += entry.first.size() + 3 + 4 * varint_bytes_max;
+  for (const auto& entry : policy.buckets) size += entry.first.size() + 3 + 5 * varint_bytes_max;
   return size;
 }
 

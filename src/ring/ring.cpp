@@ -297,7 +297,12 @@ Result<> check_collections(const Ring& ring) {
 
 Result<> check_item_kind(const Ring& ring, BytesView bucket, bool atomic) {
   if (auto possible = check_collections(ring); !possible) return possible;
-  if (ring.policy().defaults_of(bucket).atomic_items == atomic) return {};
+  const BucketDefaults defaults = ring.policy().defaults_of(bucket);
+  if (defaults.kind_change != 0)
+    return fail(ErrorCode::unavailable,
+                "the bucket is changing its kind of items. If 'kvcli bucket set BUCKET --items KIND' was interrupted, "
+                "run it again with either kind");
+  if (defaults.atomic_items == atomic) return {};
   return fail(ErrorCode::invalid, atomic ? "the bucket's items are not atomic, so they have no versions or conditions: "
                                            "use a bucket that is declared by 'kvcli bucket set BUCKET --items atomic'"
                                          : "the bucket's items are atomic, and this is a request for a plain item");

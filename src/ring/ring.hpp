@@ -165,7 +165,7 @@ inline std::uint64_t hash_of(const Ring& ring) { return hash64(encode(ring)); }
 
 /// Fails with `unsupported`, and says why, if the cluster cannot hold sorted collections.
 Result<> check_collections(const Ring& ring);
-/// Likewise, and fails with `invalid` if the bucket's items are of the other kind.
+/// Likewise, and fails with `invalid` if the bucket's items are of the other kind, or `unavailable` while that changes.
 Result<> check_item_kind(const Ring& ring, BytesView bucket, bool atomic);
 
 }  // namespace starling::ring

@@ -125,6 +125,14 @@ class Clients(harness.SharedCluster):
         self.assertGreater(int(post(listing)["item_version"]), version)
         self.assertIn("has changed", post(listing)["error"]["message"])
 
+    def test_kvcli_says_when_a_stale_context_deletes_nothing(self):
+        stale, fresh = (json.loads(self.kvcli("-f", "json", "item", "put", "c", "k", value))["context"]
+                        for value in "ab")
+        delete = [*every.Kvcli(self.members[0], self.bucket).command, "item", "delete", "c", "k", "--context"]
+        for context, remains in (stale, True), (fresh, False):
+            done = subprocess.run([*delete, context], capture_output=True, check=True, timeout=harness.PATIENCE)
+            self.assertEqual((b"the item still exists" in done.stderr, self.items.count()), (remains, int(remains)))
+
     def test_options_that_cannot_be_kept_are_refused(self):
         for options in {"sloppy": True}, {"w": "all"}, {"w": 3}, {"content_type": "a/b"}:
             for condition in {}, {"if_absent": True}:
@@ -152,6 +160,30 @@ class Clients(harness.SharedCluster):
             self.assertEqual(self.items.clear(), 1)
             self.declare(kind)
             self.assertRaisesRegex(starling.Refused, "POSITION_EXPIRED", next, watch)
+
+    def test_a_change_of_kind_hides_no_acknowledged_item(self):
+        def write(items, delay):
+            harness.elapse(delay, "so that writes meet each step of the change")
+            with contextlib.suppress(starling.Error):
+                items["k"] = "v"
+                return True
+
+        for attempt in range(60):
+            bucket = f"{self.bucket}{attempt}"
+            items = self.client.bucket(bucket).collection("c")
+            with ThreadPoolExecutor() as pool:
+                written = pool.submit(write, items, attempt / 20_000)
+                with contextlib.suppress(harness.RpcError):
+                    self.members[1].call("bucket.set", bucket, {"items": "atomic"})
+            value = items.get("k")  # also shows that a refused change leaves the bucket usable
+            if written.result():
+                self.assertEqual(value, b"v", attempt)
+
+    def test_a_default_that_cannot_be_kept_is_refused(self):
+        self.assertIn(b"majority", self.kvcli("bucket", "set", self.bucket, "-w", "all", code=1))
+        self.kvcli("bucket", "set", self.bucket, "--items", "plain", "-w", "all")
+        self.assertIn(b"majority", self.kvcli("bucket", "set", self.bucket, "--items", "atomic", code=1))
+        self.items["k"] = "v"
 
     def test_a_value_that_looks_like_an_envelope(self):
         self.items.put("a", ENVELOPE)
