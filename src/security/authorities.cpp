@@ -12,12 +12,17 @@ namespace {
 /// Returns the nameConstraints extension in OpenSSL's notation.
 std::string name_constraints(std::vector<std::string> hosts) {
   std::string text = "critical";
-  for (const char* range : {"127.0.0.0/255.0.0.0", "10.0.0.0/255.0.0.0", "172.16.0.0/255.240.0.0",
-                            "192.168.0.0/255.255.0.0", "fc00::/fe00::"})
-    text.append(",permitted;IP:").append(range);
+  // No public site has such an address, and pods get theirs from all of these.
+  for (const char* network : {"127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10",
+                              "198.18.0.0/15", "240.0.0.0/4", "fc00::/7"})
+    hosts.emplace_back(network);
   for (const std::string_view host : standard_hosts)
     if (std::ranges::count(hosts, host) == 0) hosts.emplace_back(host);
   for (const std::string& host : hosts) {
+    if (const auto network = network_with_mask(host)) {
+      text.append(",permitted;IP:").append(*network);
+      continue;
+    }
     ensure(certificate_host(host).has_value(), "a host could add constraints of its own");
     if (is_ip_address(host)) {
       text.append(",permitted;IP:").append(host);

@@ -20,7 +20,8 @@ struct TrustedCertificate {
 Result<std::vector<TrustedCertificate>> split_certificates(std::string_view pem);
 
 /// Returns the keys' certificates with name constraints. They vouch only for servers at `cluster_host_name`, localhost,
-/// private addresses and `hosts`, which are results of certificate_host(). A name with a dot includes its subdomains.
+/// private addresses and `hosts`, which are networks or results of certificate_host(). A name with a dot includes its
+/// subdomains.
 Result<std::string> constrained_ca_pem(const ClusterKeys& keys, std::span<const std::string> hosts);
 
 }  // namespace starling::security

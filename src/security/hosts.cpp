@@ -4,6 +4,7 @@
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "security/x509.hpp"
 
@@ -12,6 +13,20 @@ namespace starling::security {
 bool is_ip_address(const std::string& host) {
   in6_addr bytes{};
   return !host.contains('\0') && inet_pton(host.contains(':') ? AF_INET6 : AF_INET, host.c_str(), &bytes) == 1;
+}
+
+std::optional<std::string> network_with_mask(std::string_view network) {
+  const std::size_t slash = network.find('/');
+  const std::string address(network.substr(0, slash));
+  if (slash == std::string_view::npos || !is_ip_address(address)) return std::nullopt;
+  const bool is_v6 = address.contains(':');
+  unsigned bits = 0;
+  const auto [end, error] = std::from_chars(network.begin() + slash + 1, network.end(), bits);
+  if (error != std::errc() || end != network.end() || bits > (is_v6 ? 128 : 32)) return std::nullopt;
+  std::array<std::uint8_t, 16> mask{};
+  for (unsigned bit = 0; bit < bits; ++bit) mask.at(bit / 8) |= static_cast<std::uint8_t>(0x80 >> bit % 8);
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return address + '/' + inet_ntop(is_v6 ? AF_INET6 : AF_INET, mask.data(), text.data(), INET6_ADDRSTRLEN);
 }
 
 Result<std::string> certificate_host(std::string_view entry) {

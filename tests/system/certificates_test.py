@@ -59,6 +59,20 @@ class ClusterAuthority(Case):
         self.assertIn("any site", self.kvcli(node, "security", "ca", "--unconstrained").stderr)
         self.assertIn("wildcard", self.kvcli(node, "security", "ca", "--host", "*", code=2).stderr)
 
+    def test_it_accepts_the_next_address_of_a_pod(self) -> None:
+        node = self.node("alone", True).start("ready:")
+        ca = self.root / "pods.pem"
+        ca.write_text(self.kvcli(node, "security", "ca", "--host", "2001:db8:1::/49,203.0.113.0/25").stdout)
+        holder = Certificate(self.root, "holder")
+        holder.file = holder.key = self.key
+        for address, accepted in {"100.127.0.6": True, "100.128.0.1": False, "240.1.2.3": True, "fd00::5": True,
+                                  "2001:db8:1::9": True, "2001:db8:1:8000::9": False, "203.0.113.127": True,
+                                  "203.0.113.128": False}.items():
+            leaf = Certificate(self.root, "leaf", holder, f"subjectAltName=IP:{address}")
+            verdict = run("openssl", "verify", "-CAfile", ca, leaf.file, check=False)
+            self.assertEqual(verdict.returncode == 0, accepted, address + verdict.stderr)
+        self.kvcli(node, "security", "ca", "--host", "10.0.0.0/33", code=2)
+
     def test_every_members_names_are_served_and_new_ones_break_no_others(self) -> None:
         first = self.node("first", True, http__allowed_hosts="KV.example.com:443").start("ready:")
         earlier = self.kvcli(first, "security", "ca").stdout

@@ -22,7 +22,7 @@ backup::Outcome<std::string> constrained_ca(Session& session, const std::vector<
   if (!keys) return backup::local_error(keys.error().message);
   std::set<std::string> hosts{std::string(security::cluster_host_name), "localhost"};
   for (const std::string& entry : further_hosts) {
-    const auto host = security::certificate_host(entry);
+    const auto host = security::network_with_mask(entry) ? entry : security::certificate_host(entry);
     if (!host) return backup::usage_error(fmt::format("--host {}: {}", entry, host.error().message));
     hosts.insert(*host);
   }

@@ -69,7 +69,7 @@ void add_ca_command(const Builder& build, CLI::App& security) {
   CLI::App* ca =
       build.command(security, "ca", "Print the certificates that other software must trust", arguments, security_ca);
   CLI::Option* host = ca->add_option("--host", arguments->hosts,
-                                     "Make the CA valid for this domain or address, besides those of the nodes")
+                                     "Make the CA valid for this domain, address or network (2001:db8::/48), too")
                           ->delimiter(',')
                           ->option_text("NAME");
   ca->add_flag("--unconstrained", arguments->unconstrained,
