@@ -52,6 +52,9 @@ int main(int argc, char** argv) {
                  "Convert this node's data to the other storage engine, and exit. Repeat the command to resume")
       ->transform(CLI::CheckedTransformer(engines))
       ->option_text("sqlite|log");
+  bool check = false;
+  app.add_flag("--check", check, "Check the settings and the keys and certificates that they name, and exit")
+      ->excludes("--print-config", "--convert-storage");
   bool restored = false;
   app.add_flag("--restored", restored,
                "The data directory is a snapshot or an old copy: catch up with the other replicas before answering "
@@ -63,7 +66,7 @@ int main(int argc, char** argv) {
 
   const std::vector<std::string> flags = app.remaining();
   auto settings = starling::runtime::load_settings(file, flags);
-  if (!settings || print_config || convert_to)  // otherwise they go to the log, in its format
+  if (!settings || print_config || check || convert_to)  // otherwise they go to the log, in its format
     for (const std::string& warning : starling::runtime::variable_warnings(starling::runtime::setting_variables()))
       fmt::print(stderr, "kvnode: {}\n", warning);
   if (!settings) {
@@ -83,7 +86,9 @@ int main(int argc, char** argv) {
   if (convert_to) return convert(*settings, *convert_to);
   settings->restored = restored;
   const auto again = [&] { return starling::runtime::load_settings_again(file, flags); };
-  if (auto served = starling::runtime::serve(*settings, again); !served) {
+  const auto served =
+      check ? starling::runtime::check_credentials(*settings) : starling::runtime::serve(*settings, again);
+  if (!served) {
     fmt::print(stderr, "kvnode: {}\n", starling::printable(served.error().message));
     return 1;
   }

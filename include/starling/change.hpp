@@ -51,6 +51,29 @@ struct StopVerdict {
   using Bindings = BoundMembers<&StopVerdict::safe, &StopVerdict::reason, &StopVerdict::warnings>;
 };
 
+/// The options of Client::reconcile().
+struct ReconcileOptions {
+  bool init{};                 ///< creates the cluster if the nodes and all seeds are in none
+  bool keep_surplus{};         ///< only adds nodes
+  std::string installation{};  ///< unless empty, the asked node must have this cluster.installation
+  bool dry_run{};
+
+  using Bindings = BoundMembers<&ReconcileOptions::init, &ReconcileOptions::keep_surplus,
+                                &ReconcileOptions::installation, &ReconcileOptions::dry_run>;
+};
+
+/// The result of Client::reconcile().
+struct ReconcileReport {
+  std::string state{};    ///< "reconciled", "waiting", or "blocked" if it needs an operator
+  std::string message{};  ///< what the step did, or what it waits for
+  bool changed{};         ///< it has begun a change, or may have
+  bool member{};          ///< the asked node is one; otherwise the report is only about that node
+  bool handed_over{};     ///< the asked node is no member, and has no data that the members lack
+
+  using Bindings = BoundMembers<&ReconcileReport::state, &ReconcileReport::message, &ReconcileReport::changed,
+                                &ReconcileReport::member, &ReconcileReport::handed_over>;
+};
+
 /// What a change moves.
 struct ChangeReport {
   /// Partitions for which `to` takes the place of `from`; empty: nobody comes, or nobody goes.

@@ -246,6 +246,8 @@ class Client {
   /// Tells whether every key keeps its quorum without these nodes, or with `allow_outage` whether all other members are
   /// healthy. It reserves nothing: two callers can both hear that their stop is safe.
   Result<StopVerdict> can_stop(std::span<const std::string> nodes, bool allow_outage = false);
+  /// Takes one step towards a cluster of exactly these nodes. Repeat it until the state is "reconciled".
+  Result<ReconcileReport> reconcile(std::span<const std::string> nodes, const ReconcileOptions& options = {});
   /// Enables the features that older releases cannot read, such as users. This is one-way: afterwards older programs
   /// refuse the data directories. Every member must run the new release. Safe to repeat.
   Result<PolicyReport> finish_upgrade();

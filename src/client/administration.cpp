@@ -66,6 +66,10 @@ Result<StopVerdict> Client::can_stop(std::span<const std::string> nodes, bool al
   return impl_->run<StopVerdict>(std::move(call));
 }
 
+Result<ReconcileReport> Client::reconcile(std::span<const std::string> nodes, const ReconcileOptions& options) {
+  return impl_->run<ReconcileReport>(impl_->new_call(protocol::method("cluster.reconcile"), {nodes}, options));
+}
+
 Result<PolicyReport> Client::finish_upgrade() {
   return impl_->run<PolicyReport>(impl_->new_call(protocol::method("cluster.finish_upgrade")));
 }

@@ -181,6 +181,14 @@ void name_fields(auto& field, api::ChangeReport& report) {
   field("warnings", report.warnings);
 }
 
+void name_fields(auto& field, api::ReconcileReport& report) {
+  field("state", report.state);
+  field("message", report.message);
+  field("changed", report.changed);
+  field("member", report.member);
+  field("handed_over", report.handed_over);
+}
+
 void name_fields(auto& field, api::StopVerdict& verdict) {
   field("safe", verdict.safe);
   field("reason", verdict.reason);

@@ -118,6 +118,13 @@ void for_each_option(MaybeConst<api::Change> auto& change, const auto& visit) {
   visit(protocol::skip_checks, change.skip_checks);
 }
 
+void for_each_option(MaybeConst<api::ReconcileOptions> auto& options, const auto& visit) {
+  visit(protocol::may_init, options.init);
+  visit(protocol::keep_surplus, options.keep_surplus);
+  visit(protocol::installation, options.installation);
+  visit(protocol::dry_run, options.dry_run);
+}
+
 void for_each_option(MaybeConst<api::BucketDefaults> auto& defaults, const auto& visit) {
   visit(protocol::conflicts, defaults.replace);
   visit(protocol::default_ttl_ms, defaults.ttl);

@@ -187,6 +187,16 @@ class ResultPacker {
     fields.natural("partitions", reply.partitions);
   }
 
+  void operator()(const port::ReconcileReply& reply) {
+    constexpr std::array states{"reconciled", "waiting", "blocked"};
+    Fields fields(packer_, 5);
+    fields.text("state", states.at(static_cast<std::size_t>(reply.state)));
+    fields.text("message", reply.message);
+    fields.boolean("changed", reply.changed);
+    fields.boolean("member", reply.member);
+    fields.boolean("handed_over", reply.handed_over);
+  }
+
   void operator()(const port::CanStopReply& reply) {
     Fields fields(packer_, 2 + !reply.warnings.empty());
     fields.boolean("safe", reply.reason.empty());

@@ -59,6 +59,7 @@ void audit_bulk_access(const Guard& guard, const Call& call, const Action& actio
 void audit_request(const Guard& guard, Call& call, const Action& action) {
   if (!is_audited(*call.method)) return audit_bulk_access(guard, call, action);
   call.subject = audit_subject(action).substr(0, audit_subject_bytes_max);
+  if (call.method->name == "cluster.reconcile") return;  // it runs all the time, so only its changes are recorded
   guard.audit(AuditEvent::Kind::requested, call.method->name, call.subject);
 }
 
@@ -66,6 +67,7 @@ void audit_result(const Guard& guard, const Call& call, const Outcome& outcome) 
   if (!is_audited(*call.method)) return;
   if (const auto* failure = std::get_if<port::Failure>(&outcome))
     return guard.audit(AuditEvent::Kind::failed, call.method->name, call.subject, failure->error.code);
+  if (const auto* step = std::get_if<port::ReconcileReply>(&outcome); step != nullptr && !step->changed) return;
   guard.audit(AuditEvent::Kind::succeeded, call.method->name, call.subject);
 }
 

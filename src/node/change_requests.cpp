@@ -130,7 +130,8 @@ void ChangeRequests::dry_run(const Cluster& cluster, const Asked& asked, const t
 
 void ChangeRequests::on_client(Cluster& cluster, port::ClientToken client, port::ChangeRequest request, Instant now,
                                port::Outbox& out) {
-  if (auto possible = check_agreement(cluster, now); !possible && !request.force && request.kind != Kind::rebalance)
+  if (auto possible = check_agreement(cluster, now);
+      !possible && !request.force && request.kind != Kind::rebalance && request.kind != Kind::reconcile)
     return refuse(client, std::move(possible.error()), out);
   if (request.force && request.requester)
     return refuse(client,
@@ -170,6 +171,7 @@ void ChangeRequests::on_stored(Cluster& cluster, port::Ticket ticket, const Resu
   partition_keys_ = held > 0 && usage ? usage->keys / held : 0;
   const Asked& asked = measured.mapped();
   if (asked.request.force || asked.request.kind == Kind::rebalance) return begin(cluster, asked, now, out);
+  if (asked.request.kind == Kind::reconcile) cluster.votes.finish_pending(now, out);
   cluster.reaches.survey(cluster.view(now), cluster.tickets, out,
                          [this, &cluster, asked](Instant later, port::Outbox& effects) {
                            begin(cluster, asked, later, effects);
@@ -178,6 +180,8 @@ void ChangeRequests::on_stored(Cluster& cluster, port::Ticket ticket, const Resu
 
 void ChangeRequests::begin(Cluster& cluster, Asked asked, Instant now, port::Outbox& out) {
   if (asked.request.force) return force(cluster, asked, now, out);
+  if (asked.request.kind == Kind::reconcile)
+    return cluster.reconciler.step(cluster, asked.client, asked.request, partition_size(), now, out);
   if (attend(cluster, asked, now, out)) return;
   invited_.push_back(std::move(asked));
   invite(cluster, now, out);
@@ -278,7 +282,9 @@ void ChangeRequests::after_step(Cluster& cluster, Instant now, port::Outbox& out
     else
       refuse(client, std::move(result.error()), out);
   }
-  for (auto& [client, result] : cluster.conductor.take_outcomes()) {
+  for (topology::ChangeOutcome& outcome : cluster.conductor.take_outcomes()) {
+    if (cluster.reconciler.on_outcome(cluster, outcome, now, out)) continue;
+    auto& [client, result] = outcome;
     auto warnings = warnings_.extract(client);
     if (!result) {
       if (result.error().code == ErrorCode::not_ready) result.error().message = why_not_begun(cluster, now);

@@ -42,8 +42,9 @@ class ChangeRequests {
   void dry_run(const Cluster& cluster, const Asked& asked, const topology::Intent& intent, Instant now,
                port::Outbox& out) const;
   ChangeCheck check_of(const Cluster& cluster, const topology::Intent& intent) const {
-    return {cluster, intent, {partition_bytes_.value_or(0), partition_keys_}};
+    return {cluster, intent, partition_size()};
   }
+  PartitionSize partition_size() const { return {partition_bytes_.value_or(0), partition_keys_}; }
   void invite(Cluster& cluster, Instant now, port::Outbox& out);
 
   std::map<port::Ticket, Asked> measured_;        ///< requests that wait for storage to say how much there is

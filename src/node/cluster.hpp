@@ -20,6 +20,7 @@
 #include "node/policy_requests.hpp"
 #include "node/quorum_watch.hpp"
 #include "node/reaches.hpp"
+#include "node/reconcile/reconciler.hpp"
 #include "node/ring_changes.hpp"
 #include "node/slow_disks.hpp"
 #include "node/token_uses.hpp"
@@ -104,7 +105,8 @@ struct Cluster {
   mutable flow::Control flow{boot.node};  ///< outlives the modules, which hold reservations
   topology::RingBook book;
   topology::VoterWatch voters{boot.node, votes, book};
-  topology::Joiners joiners;
+  topology::Joiners joiners{config.installation};
+  Reconciler reconciler;
   topology::Conductor conductor;
   topology::NewLineage new_lineage;
   topology::RevokedTokens revoked{boot.record(topology::RevokedTokens::record_name)};

@@ -32,6 +32,7 @@ struct Config {
   InitMode init = InitMode::automatic;
   bool join_at_once = true;  ///< a node in no cluster asks its seeds to take it in, without an operator's word
   std::vector<Address> seeds;
+  std::string installation{};      ///< a node joins or founds only with nodes that have the same
   bool seeds_named{};              ///< there are others, of which only the names are known yet: SeedsResolved follows
   std::size_t seeds_configured{};  ///< entries, each an address or a name
   bool announces_name{};           ///< `peer` was resolved from a host name

@@ -31,6 +31,12 @@ bool FormerMember::is_leave_known(const Cluster& cluster, Instant now, port::Out
   return false;
 }
 
+bool FormerMember::has_handed_over(const Cluster& cluster, Instant now, port::Outbox& out) {
+  const transfer::Leftovers& leftovers = cluster.transfer.leftovers();
+  if (!leftovers.known_by_now() || leftovers.not_handed_over() > 0 || !cluster.handoff.owes_nothing()) return false;
+  return cluster.fenced || is_leave_known(cluster, now, out);
+}
+
 void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   was_member_ = was_member_ || rooms.life == Rooms::Life::ready;  // only members become ready
   if (!cluster.stranger()) {
@@ -41,9 +47,7 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
   const transfer::Leftovers& leftovers = cluster.transfer.leftovers();
   if (!leftovers.known_by_now()) return;
   if (was_member_ || cluster.fenced) {
-    if (rooms.life == Rooms::Life::stopping) return;
-    if (leftovers.not_handed_over() > 0 || !cluster.handoff.owes_nothing()) return;
-    if (!cluster.fenced && !is_leave_known(cluster, now, out)) return;
+    if (rooms.life == Rooms::Life::stopping || !has_handed_over(cluster, now, out)) return;
     out.notice(port::NoticeKind::leaving, port::Severity::info, {},
                cluster.fenced ? "was removed by force, and has handed over its data: it can only come back as a new "
                                 "node, with an empty data directory"

@@ -16,6 +16,8 @@ struct Rooms;
 class FormerMember {
  public:
   void after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out);
+  /// Returns whether the members need neither its data nor its vote any more. May ask them.
+  bool has_handed_over(const Cluster& cluster, Instant now, port::Outbox& out);
   /// Returns why the node does not serve.
   std::string waits_for(const Cluster& cluster) const;
   /// Returns why the node still runs after leaving.

@@ -105,8 +105,9 @@ void InquiryDispatch::operator()(port::StatusRequest&& request) {
   auto status = make_status(std::move(source));
   if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
   if (rooms.cluster) {
-    if (auto problem = agreement_problem(*rooms.cluster, now))
-      status.problems.insert(status.problems.begin(), *std::move(problem));
+    for (const auto& first :
+         {rooms.cluster->reconciler.problem(status.epoch, now), agreement_problem(*rooms.cluster, now)})
+      if (first) status.problems.insert(status.problems.begin(), *first);
     add_change(*rooms.cluster, now, status);
     add_placement(*rooms.cluster, now, status);
     std::ranges::move(settings_warnings(*rooms.cluster, now), std::back_inserter(status.warnings));
@@ -170,6 +171,15 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
 
 void InquiryDispatch::operator()(port::ChangeRequest&& request) {
   rooms.troubles.exclude(client);
+  if (const std::string& own = rooms.config.installation;
+      !request.installation.empty() && request.installation != own) {
+    Error error{ErrorCode::invalid, fmt::format("{} belongs to another installation: {}", rooms.config.name,
+                                                topology::other_installation(own, request.installation))};
+    return out.answer(client, port::Failure{std::move(error)});
+  }
+  const bool is_member = rooms.life == Rooms::Life::ready && !rooms.cluster->stranger();
+  if (request.kind == port::ChangeRequest::Kind::reconcile && !is_member)
+    return out.answer(client, reconcile_outside(rooms, request, now, out));
   if (!refused()) rooms.cluster->change_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
 }
 

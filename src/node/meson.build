@@ -7,7 +7,7 @@ node_sound = static_library('node_sound', 'last_backup.cpp', 'token_uses.cpp', '
   'last_seen.cpp', 'admission.cpp', 'load_report.cpp', 'change_requests.cpp', 'chunk_pacer.cpp', 'cluster.cpp', 'disk_watch.cpp', 'events.cpp', 'expiry_replica.cpp', 'expiry_sweep.cpp', 'forced_removal.cpp', 'fork.cpp', 'inquiries.cpp', 'lone_cluster.cpp',
   'memory_of_cluster.cpp', 'messages.cpp', 'node.cpp', 'peer_book.cpp', 'placement.cpp', 'quorum_watch.cpp', 'reaches.cpp',
   'request_failures.cpp', 'ring_changes.cpp', 'rooms.cpp', 'slow_disks.cpp', 'start.cpp', 'former_member.cpp', node_report,
-  'safety/change_checks.cpp', 'safety/settings.cpp', 'safety/takeover.cpp',
+  'safety/change_checks.cpp', 'safety/settings.cpp', 'safety/takeover.cpp', 'reconcile/plan.cpp', 'reconcile/reconciler.cpp',
   build_by_default: false, include_directories: src_include, dependencies: protocols)
 node_lib = static_library('node', node_planted, objects: node_sound.extract_all_objects(recursive: false),
   include_directories: src_include, dependencies: protocols)

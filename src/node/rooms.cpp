@@ -25,7 +25,8 @@ topology::FoundingConfig founding_config(const Config& config, const storage::Bo
           .speaks = config.speaks,
           .secrets = std::ref(secrets),
           .announces_name = config.announces_name,
-          .takes_over = config.join_at_once};
+          .takes_over = config.join_at_once,
+          .installation = config.installation};
 }
 
 wire::MemberUpdate self_update(const Config& config, const storage::BootRecord& boot) {

@@ -267,9 +267,10 @@ struct Failure {
 };
 
 /// A struct for the same reason as ClientRequest.
-struct ClientReply : std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply,
-                                  StatsReply, InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply,
-                                  PolicyReply, UsersReply, AtomicReply, BucketsReply, CanStopReply, Failure> {
+struct ClientReply
+    : std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply, StatsReply,
+                   InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply, PolicyReply, UsersReply,
+                   AtomicReply, BucketsReply, CanStopReply, ReconcileReply, Failure> {
   using variant::variant;
   ClientReply();
   ClientReply(const ClientReply&);

@@ -28,8 +28,9 @@ struct NodeName {
 /// abort: what has begun and is not read yet goes back to where it was. rebalance: nobody comes or goes.
 /// relabel: the ring records the zones, machines and weights that its members are configured with now.
 /// replicas: the replica count changes.
+/// reconcile: one step towards a ring of exactly these nodes, answered by a ReconcileReply.
 struct ChangeRequest {
-  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance, relabel, replicas };
+  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance, relabel, replicas, reconcile };
   Kind kind{};
   std::vector<NodeName> nodes;
   bool dry_run{};
@@ -40,6 +41,24 @@ struct ChangeRequest {
   bool skip_checks{};
   std::uint32_t replicas{};
   std::optional<ring::Requester> requester{};
+
+  // Only for `reconcile`.
+  bool init{};  ///< may found the cluster
+  bool keep_surplus{};
+  std::string installation{};  ///< unless empty, the asked node must belong to it
+};
+
+struct ReconcileReply {
+  enum class State : std::uint8_t {
+    reconciled,
+    waiting,  ///< for something that is expected to happen by itself
+    blocked,  ///< until an operator acts, or a node that is down returns
+  };
+  State state = State::waiting;
+  std::string message;
+  bool changed{};      ///< this step has begun a change, or may have
+  bool member = true;  ///< the asked node is one
+  bool handed_over{};  ///< it is none, and has no data that the members lack
 };
 
 /// Asks whether every key keeps its quorum without these members.

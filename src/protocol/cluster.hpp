@@ -42,6 +42,12 @@ inline constexpr Option replica_count{.name = "replicas", .type = Type::number, 
 inline constexpr Option allow_outage{.name = "allow_outage", .type = Type::flag, .since = "0.5.0",
     .help = "Accept that keys become unavailable, and check only that all other members are healthy",
     .flag = "--allow-outage"};
+inline constexpr Option may_init{.name = "init", .type = Type::flag, .since = "0.6.0",
+    .help = "Create the cluster if the named nodes and all seeds are in none", .flag = "--init"};
+inline constexpr Option keep_surplus{.name = "keep_surplus", .type = Type::flag, .since = "0.6.0",
+    .help = "Only add nodes, and keep the members that are not named", .flag = "--keep-surplus"};
+inline constexpr Option installation{.name = "installation", .type = Type::bytes, .since = "0.6.0",
+    .help = "Fail unless the asked node has this cluster.installation", .flag = "--installation"};
 inline constexpr Option plan_join{.name = "join", .type = Type::one_or_list, .since = "0.1.0",
     .help = "Plan for these nodes to join", .max = members_max, .flag = "--join"};
 inline constexpr Option plan_leave{.name = "leave", .type = Type::one_or_list, .since = "0.1.0",
@@ -97,6 +103,11 @@ inline constexpr Method cluster_methods[]{
    .target = Target::node, .help = "Change the replica count", .parameters = {&replica_count},
    .options = {&skip_checks, &dry_run, &timeout_ms}, .result = change_result,
    .routes = {json_post("/v1/cluster/replicas")}, .strict = true},
+  {.name = "cluster.reconcile", .since = "0.6.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Take one step towards a cluster of exactly these nodes", .parameters = {&nodes},
+   .options = {&may_init, &keep_surplus, &installation, &dry_run, &timeout_ms},
+   .result = "{state, message, changed, member, handed_over}", .routes = {json_post("/v1/cluster/reconcile")},
+   .strict = true},
   {.name = "cluster.can_stop", .since = "0.5.0", .permission = Permission::monitor, .effect = Effect::reads,
    .target = Target::cluster, .help = "Tell whether every key keeps its quorum without these nodes",
    .parameters = {&nodes}, .options = {&allow_outage, &timeout_ms}, .result = "{safe, reason, warnings?}",

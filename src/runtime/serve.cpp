@@ -56,11 +56,12 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
           .init = settings.cluster.init,
           .join_at_once = settings.cluster.join_at_once,
           .seeds = std::move(seeds),
+          .installation = settings.cluster.installation,
           .seeds_named = seeds_named,
           .seeds_configured = settings.cluster.seeds.size(),
           .announces_name = !parse_address(endpoints.peer.configured),
-          .durable = settings.storage.durability == storage::Durability::full &&
-                     settings.storage.engine != EngineKind::memory,
+          .durable =
+              settings.storage.durability == storage::Durability::full && settings.storage.engine != EngineKind::memory,
           .replicas = settings.cluster.replicas,
           .partitions = settings.cluster.partitions,
           .expected_nodes = settings.cluster.expected_nodes,
@@ -243,6 +244,11 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
 
 }  // namespace
 
+Result<> check_credentials(const Settings& settings) {
+  if (auto loaded = Credentials::load(settings, NodeId{1}, {}); !loaded) return std::unexpected(loaded.error());
+  return {};
+}
+
 Result<> serve(const Settings& settings, const ReadSettings& again) {
   const LogFile log_file;
   prepare_process();
@@ -251,7 +257,7 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   for (const std::string& warning : variable_warnings(setting_variables())) waiting_log.warning(warning);
   if (auto allowed = check_secured_mark(settings); !allowed) return allowed;
   // Before the storage is opened: a start that fails later counts as an unclean stop.
-  if (auto usable = Credentials::load(settings, NodeId{1}, {}); !usable) return std::unexpected(usable.error());
+  if (auto usable = check_credentials(settings); !usable) return usable;
   StartJob start;
   const auto found = wait_for_endpoints(settings, waiting_log);
   if (!found) return std::unexpected(found.error());

@@ -46,6 +46,11 @@ void Founder::on_probe_reply(NodeId from, const wire::FoundingProbeReply& reply,
                                 "it out, or found only with nodes whose data directories are empty",
                                 title(reply, peer->asked), to_string(reply.cluster), to_string(cluster_.cluster))},
                    out);
+  if (reply.installation != config_.installation)
+    return give_up(
+        {ErrorCode::wrong_cluster, fmt::format("{} cannot be a founding member, because {}", title(reply, peer->asked),
+                                               other_installation(reply.installation, config_.installation))},
+        out);
   peer->probed = reply;
   if (std::ranges::all_of(peers_, [](const Peer& p) { return p.probed.has_value(); })) propose(now, out);
 }

@@ -42,6 +42,7 @@ void Founding::found_if_seeds_are_empty(Instant now, port::Outbox& out) {
 
 void Founding::on_seeds(std::vector<Address> seeds) {
   if (seed_poll_) seed_poll_->on_seeds(seeds);
+  if (seed_check_) seed_check_->on_seeds(seeds);
   joiner_.on_seeds(std::move(seeds));
 }
 
@@ -49,6 +50,34 @@ void Founding::on_init(port::ClientToken client, const port::InitRequest& reques
   if (auto refusal = refusal_of_init()) return out.answer(client, port::Failure{std::move(*refusal), {}});
   founder_.emplace(config_, client, random_, tickets_);
   founder_->begin(request, now, out);
+}
+
+Result<> Founding::try_to_found(std::vector<Address> peers, std::vector<Address> seeds, std::size_t configured,
+                                Instant now, port::Outbox& out) {
+  if (expects_cluster()) return fail(ErrorCode::not_ready, waiting_for());
+  if (!seed_check_) seed_check_.emplace(config_.peer, std::move(seeds), configured, tickets_).ask(now, out);
+  if (!seed_check_->all_empty())
+    return fail(ErrorCode::not_ready,
+                "a cluster is created once all seeds have answered that they are in none; this node waits for " +
+                    seed_check_->missing());
+  founder_.emplace(config_, std::nullopt, random_, tickets_);
+  founder_->begin({std::move(peers)}, now, out);
+  return {};
+}
+
+void Founding::on_unfounded(wire::JoinAsk node, Instant now) {
+  if (node.installation != config_.installation || node.node == config_.node) return;
+  joiner_.on_unfounded(node.peer, now);
+  std::erase_if(unfounded_, [&](const auto& entry) { return entry.second.second <= now; });
+  const Address peer = node.peer;
+  if (unfounded_.size() < ring::members_max) unfounded_[peer] = {std::move(node), now + 3s};
+}
+
+std::vector<wire::JoinAsk> Founding::unfounded(Instant now) const {
+  std::vector<wire::JoinAsk> nodes;
+  for (const auto& [peer, heard] : unfounded_)
+    if (now < heard.second) nodes.push_back(heard.first);
+  return nodes;
 }
 
 void Founding::ask_to_join(std::vector<Address> seeds, bool at_once, Instant now, port::Outbox& out) {
@@ -88,7 +117,8 @@ wire::FoundingProbeReply Founding::introduction(wire::RequestId request) const {
           .cluster = cluster_ ? cluster_->cluster : ClusterId{},
           .peer = config_.peer,
           .speaks = config_.speaks,
-          .machine = config_.machine};
+          .machine = config_.machine,
+          .installation = config_.installation};
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingProbe& probe, Instant, port::Outbox& out) {
@@ -99,14 +129,18 @@ void Founding::on_message(NodeId from, const wire::FoundingProbe& probe, Instant
 
 void Founding::on_message(NodeId from, const wire::JoinAsk& ask, Instant now, port::Outbox& out) {
   if (cluster_) return;
-  joiner_.on_unfounded(ask.peer, now);
+  on_unfounded(ask, now);
   out.send(from, introduction({}));
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingProbeReply& reply, Instant now, port::Outbox& out) {
-  if (!reply.cluster) joiner_.on_unfounded(reply.peer, now);
+  if (!reply.cluster)
+    on_unfounded(
+        {.node = reply.node, .name = reply.name, .zone = {}, .peer = reply.peer, .installation = reply.installation},
+        now);
   if (founder_) founder_->on_probe_reply(from, reply, now, out);
   if (seed_poll_) seed_poll_->on_reply(reply);
+  if (seed_check_) seed_check_->on_reply(reply);
   found_if_seeds_are_empty(now, out);
 }
 
@@ -169,6 +203,7 @@ void Founding::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   participant_.on_timer(ticket, now, out);
   joiner_.on_timer(ticket, now, out);
   if (seed_poll_) seed_poll_->on_timer(ticket, now, out);
+  if (seed_check_) seed_check_->on_timer(ticket, now, out);
   found_if_seeds_are_empty(now, out);
 }
 
@@ -183,6 +218,7 @@ void Founding::joined(std::optional<Founded> founded) {
   cluster_ = founded->cluster;
   joiner_.stop();
   seed_poll_.reset();
+  seed_check_.reset();
   founded_ = std::move(founded);
 }
 

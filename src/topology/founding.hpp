@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -39,6 +40,13 @@ class Founding {
   /// The same, once the seeds have confirmed that they are in no cluster. Of two such nodes, the lower id goes first.
   void found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out);
   void on_init(port::ClientToken client, const port::InitRequest& request, Instant now, port::Outbox& out);
+  /// Begins to found a cluster with these peers, if all seeds have just answered that they are in none. Otherwise it
+  /// fails with what it waits for, and keeps asking the seeds for the next call.
+  Result<> try_to_found(std::vector<Address> peers, std::vector<Address> seeds, std::size_t configured, Instant now,
+                        port::Outbox& out);
+  /// Returns the other nodes of this installation that were in no cluster a moment ago, with their ids, names and
+  /// peers.
+  std::vector<wire::JoinAsk> unfounded(Instant now) const;
   /// Asks there to be taken in, until it is. `at_once`: without an operator's word, which is not for a node that has
   /// left and was started again. Of such a node the caller learns from the ring that it is in again, and says
   /// stop_asking().
@@ -67,13 +75,16 @@ class Founding {
   std::optional<Founded> take_founded() { return std::exchange(founded_, std::nullopt); }
   /// Why this node is in no cluster yet, for an operator or client who is refused.
   std::string waiting_for() const;
-  bool expects_cluster() const { return joiner_.knows_cluster() || refusal_of_init().has_value(); }
+  /// Returns whether this node has committed itself to a cluster, or to the outcome of a founding.
+  bool is_entering() const { return refusal_of_init().has_value(); }
+  bool expects_cluster() const { return joiner_.knows_cluster() || is_entering(); }
 
  private:
   wire::FoundingProbeReply introduction(wire::RequestId request) const;
   std::optional<Error> refusal_of_init() const;
   std::string refusal_of(const wire::FoundingPropose& proposal) const;
   void found_if_seeds_are_empty(Instant now, port::Outbox& out);
+  void on_unfounded(wire::JoinAsk node, Instant now);
   void joined(std::optional<Founded> founded);
 
   FoundingConfig config_;
@@ -84,6 +95,8 @@ class Founding {
   Participant participant_;
   Joiner joiner_;
   std::optional<SeedPoll> seed_poll_;
+  std::optional<SeedPoll> seed_check_;                              ///< for try_to_found(): it founds nothing by itself
+  std::map<Address, std::pair<wire::JoinAsk, Instant>> unfounded_;  ///< and until when each counts
   std::optional<Founded> founded_;
 };
 

@@ -34,7 +34,13 @@ struct FoundingConfig {
   bool announces_name{};            ///< these three as in wire::JoinAsk
   bool takes_over{};
   std::optional<wire::Usage> usage{};
+  std::string installation{};
 };
+
+/// Returns why two nodes cannot be in one cluster.
+inline std::string other_installation(const std::string& theirs, const std::string& ours) {
+  return "its cluster.installation is \"" + theirs + "\" and not \"" + ours + '"';
+}
 
 /// A cluster that this node now durably belongs to.
 struct Founded {

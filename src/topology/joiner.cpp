@@ -77,7 +77,8 @@ void Joiner::ask_everybody(Instant now, port::Outbox& out) {
                           .machine = config_.machine,
                           .announces_name = config_.announces_name,
                           .usage = config_.usage,
-                          .takes_over = config_.takes_over};
+                          .takes_over = config_.takes_over,
+                          .installation = config_.installation};
   for (const Address& seed : seeds_)
     if (seed != config_.peer) out.send(seed, ask);
   for (const Address& member : next_members())
@@ -125,9 +126,15 @@ void Joiner::tell_unfounded(Instant now, port::Outbox& out) {
 
 void Joiner::on_welcome(NodeId from, const wire::JoinWelcome& welcome, port::Outbox& out) {
   if (!asking()) return;
-  held_ = welcome.held;
+  const bool is_foreign = welcome.installation != config_.installation;
+  held_ = is_foreign ? fmt::format(
+                           "this node does not join the cluster at its seeds, because {}: stop those nodes, or "
+                           "correct the setting",
+                           other_installation(welcome.installation, config_.installation))
+                     : welcome.held;
   if (!held_.empty() && std::exchange(held_logged_, held_) != held_)
     out.notice(port::NoticeKind::join_refused, port::Severity::warning, {}, held_);
+  if (is_foreign) return;
   if (welcome.ring.empty()) return learn(welcome.contacts);
   auto ring = ring::decode_ring(welcome.ring);
   if (!ring) {

@@ -20,6 +20,8 @@ inline bool may_join(const wire::JoinAsk& ask, const ring::Ring& ring) {
 /// joiner asks again. Until then it is told of other members, so that it depends on nobody.
 class Joiners {
  public:
+  explicit Joiners(std::string installation = {}) : installation_(std::move(installation)) {}
+
   /// `contacts`: where members may be found. `held`: why this join is held, if it is.
   void on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring& ring, const ClusterRecord& cluster,
                   const std::vector<wire::FoundingPropose::Contact>& contacts, Instant now, port::Outbox& out,
@@ -41,6 +43,7 @@ class Joiners {
 
   static constexpr Duration forgotten_after = 10s;
 
+  std::string installation_;
   std::map<NodeId, Asked> asked_;
 };
 

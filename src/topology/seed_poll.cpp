@@ -32,13 +32,17 @@ void SeedPoll::on_reply(const wire::FoundingProbeReply& reply) {
   if (!reply.cluster && !reply.expects_cluster) open_.erase(reply.request);
 }
 
-std::string SeedPoll::waiting_for() const {
+std::string SeedPoll::missing() const {
   std::string seeds;
   for (const auto& [request, seed] : open_) seeds += (seeds.empty() ? "" : ", ") + to_string(seed);
+  return resolved_ ? seeds : "their names to resolve";
+}
+
+std::string SeedPoll::waiting_for() const {
   return fmt::format(
       "cluster.init = true creates a cluster only after all seeds have answered that they are in none; this node waits "
       "for {}. Start them, or if there is certainly no cluster yet, run 'kvcli cluster init {}'",
-      resolved_ ? seeds : "their names to resolve", to_string(self_));
+      missing(), to_string(self_));
 }
 
 }  // namespace starling::topology

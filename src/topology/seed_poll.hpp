@@ -24,6 +24,8 @@ class SeedPoll {
   void on_reply(const wire::FoundingProbeReply& reply);
 
   bool all_empty() const { return resolved_ && open_.empty(); }
+  /// Returns the seeds that have not answered so, in words.
+  std::string missing() const;
   /// Returns the cause of the wait and its remedy.
   std::string waiting_for() const;
 

@@ -130,7 +130,7 @@ auto fields(Of<FoundingProbe> auto& m) { return std::tie(m.request); }
 constexpr MessageKind kind(Type<FoundingProbeReply>) { return {13, "founding_reply"}; }
 auto fields(Of<FoundingProbeReply> auto& m) {
   return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks), since(4, m.machine),
-              since(5, m.expects_cluster));
+              since(5, m.expects_cluster), since(6, m.installation));
 }
 auto fields(Of<FoundingPropose::Contact> auto& m) { return std::tie(m.node, m.peer); }
 constexpr MessageKind kind(Type<FoundingPropose>) { return {14, "founding_propose"}; }
@@ -157,12 +157,14 @@ auto fields(Of<VoterReport> auto& m) { return std::tie(m.epoch, m.ring_hash, m.a
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
 auto fields(Of<JoinAsk> auto& m) {
   return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine),
-              since(5, m.announces_name), since(5, m.usage), since(6, m.takes_over));
+              since(5, m.announces_name), since(5, m.usage), since(6, m.takes_over), since(6, m.installation));
 }
 constexpr MessageKind kind(Type<JoinInvite>) { return {37, "join_invite"}; }
 auto fields(Of<JoinInvite> auto& m) { return std::tie(m.contacts); }
 constexpr MessageKind kind(Type<JoinWelcome>) { return {38, "join_welcome"}; }
-auto fields(Of<JoinWelcome> auto& m) { return list(m.ring, m.secret, m.founder, m.contacts, since(4, m.held)); }
+auto fields(Of<JoinWelcome> auto& m) {
+  return list(m.ring, m.secret, m.founder, m.contacts, since(4, m.held), since(6, m.installation));
+}
 constexpr MessageKind kind(Type<ChangeReport>) { return {39, "change_report"}; }
 auto fields(Of<ChangeReport> auto& m) {
   return std::tie(m.epoch, m.arriving, m.arrived, m.rows, m.bytes, m.leftovers, m.reply_wanted, m.waits_for);

@@ -50,6 +50,7 @@ struct FoundingProbeReply {
   Version speaks{oldest_version};
   std::string machine{};
   bool expects_cluster{};  ///< it has heard of a cluster, or will found one before the node that asks
+  std::string installation{};  ///< the sender's cluster.installation
   friend bool operator==(const FoundingProbeReply&, const FoundingProbeReply&) = default;
 };
 struct FoundingPropose {
@@ -153,6 +154,7 @@ struct JoinAsk {
   bool announces_name{};  ///< `peer` is the present address of a host name
   std::optional<Usage> usage{};
   bool takes_over{};  ///< it replaces the member that it was before a lost disk, also without `at_once`
+  std::string installation{};  ///< the sender's cluster.installation
   friend bool operator==(const JoinAsk&, const JoinAsk&) = default;
 };
 /// "Ask to join": to an address that an operator has named. With members who may be asked.
@@ -167,6 +169,7 @@ struct JoinWelcome {
   NodeId founder;
   std::vector<FoundingPropose::Contact> contacts;
   std::string held{};  ///< why the join is held and what to do; empty if it is not
+  std::string installation{};  ///< the sender's cluster.installation
   friend bool operator==(const JoinWelcome&, const JoinWelcome&) = default;
 };
 /// Tells the others, while a change is under way, how far its sender has come with its part of it.

@@ -39,7 +39,7 @@ foreach priority, subjects : {
         'http_data_model', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
         'local_cluster', 'log_engine', 'lost_state', 'manual', 'metrics', 'migrating', 'moving', 'one_node', 'openapi',
         'operator', 'other_kind', 'peer_security', 'placement', 'ports', 'proxy', 'python', 'python_collections',
-        'python_interruption', 'python_watch', 'recipes', 'redis', 'redis_differential', 'redis_import', 'redis_types',
+        'python_interruption', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import', 'redis_types',
         'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'terminal', 'three_nodes', 'traffic', 'tutorial', 'users', 'watch',
         'watch_and_lock', 'zone_clients'],
 }

@@ -48,6 +48,12 @@ struct CanStopArguments {
   bool wait{};  ///< until it is safe
   bool allow_outage{};
 };
+struct ReconcileArguments {
+  std::vector<std::string> nodes;
+  api::ReconcileOptions options;
+  bool wait{};   ///< until they are the members
+  bool watch{};  ///< and for ever after
+};
 struct ChangeArguments {
   api::Change change;
   bool wait{};                    ///< until the ring is settled again
@@ -60,6 +66,7 @@ ExitCode ring(Session& session, api::Client& client, const RingArguments& argume
 ExitCode cluster_init(Session& session, api::Client& client, const std::vector<std::string>& peers,
                       std::optional<std::uint32_t> expected_nodes);
 ExitCode can_stop(Session& session, api::Client& client, const CanStopArguments& arguments);
+ExitCode reconcile(Session& session, api::Client& client, const ReconcileArguments& arguments);
 /// cluster plan, join, leave, remove, replace, replicas, abort.
 ExitCode change_ring(Session& session, api::Client& client, const ChangeArguments& arguments);
 /// Shows how far the change has come that is under way, if there is one, until the ring is settled.

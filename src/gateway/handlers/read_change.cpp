@@ -56,6 +56,14 @@ Action decode_replace(Arguments& arguments, Options& options) {
   return op::Direct{std::move(request)};
 }
 
+Action decode_reconcile(Arguments& arguments, Options& options) {
+  auto request = read_change(arguments, options, Kind::reconcile);
+  request.init = arguments.flag(protocol::may_init);
+  request.keep_surplus = arguments.flag(protocol::keep_surplus);
+  request.installation = arguments.bytes(protocol::installation);
+  return op::Direct{std::move(request)};
+}
+
 Action decode_can_stop(Arguments& arguments, Options&) {
   return op::Direct{
       port::CanStopRequest{read_nodes(arguments, protocol::nodes), arguments.flag(protocol::allow_outage)}};
@@ -95,6 +103,7 @@ std::span<const Handler> change_handlers() {
       {protocol::method("cluster.remove"), decode_change<Kind::remove>},
       {protocol::method("cluster.relabel"), decode_change<Kind::relabel>},
       {protocol::method("cluster.replicas"), decode_change<Kind::replicas>},
+      {protocol::method("cluster.reconcile"), decode_reconcile},
       {protocol::method("cluster.can_stop"), decode_can_stop},
       {protocol::method("cluster.abort"), decode_change<Kind::abort>},
       {protocol::method("cluster.replace"), decode_replace},

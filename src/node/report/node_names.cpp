@@ -56,14 +56,20 @@ std::string listed(std::vector<std::string> names) {
   return list;
 }
 
-Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known) {
+std::vector<NodeId> find_nodes(const port::NodeName& name, const std::vector<Named>& known) {
   const auto is_exact = [&](const Named& one) {
     return one.name == name.words || to_string(one.node) == name.words || (name.address && one.peer == *name.address);
   };
   const bool exact = std::ranges::any_of(known, is_exact);
-  const auto is_meant = [&](const Named& one) {
-    return exact ? is_exact(one) : is_default_name_on(one.name, name.words);
-  };
+  std::vector<NodeId> meant;
+  for (const Named& one : known)
+    if (exact ? is_exact(one) : is_default_name_on(one.name, name.words)) meant.push_back(one.node);
+  return meant;
+}
+
+Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known) {
+  const std::vector<NodeId> meant = find_nodes(name, known);
+  const auto is_meant = [&](const Named& one) { return std::ranges::count(meant, one.node) > 0; };
   const auto found = std::ranges::find_if(known, is_meant);
   if (found == known.end()) {
     const auto nearest =

@@ -36,6 +36,8 @@ std::string names_of(const membership::Membership& membership, const auto& nodes
   return listed(std::move(names));
 }
 
+/// Returns all nodes with this name, id or peer address, or else all with this host name.
+std::vector<NodeId> find_nodes(const port::NodeName& name, const std::vector<Named>& known);
 /// Finds a node by name, id or peer address, or else by host name. Fails with `not_found` and the nearest known name,
 /// or with `invalid` if two nodes match.
 Result<NodeId> find_node(const port::NodeName& name, const std::vector<Named>& known);

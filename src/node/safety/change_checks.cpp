@@ -18,7 +18,7 @@ namespace starling::node {
 namespace {
 
 std::unexpected<Error> unsafe_change(std::string_view why) {
-  return fail(ErrorCode::invalid, fmt::format("{}. --skip-checks begins the change anyway", why));
+  return fail(ErrorCode::invalid, fmt::format("{}{}", why, skip_checks_advice));
 }
 
 }  // namespace

@@ -42,4 +42,7 @@ class ChangeCheck {
 /// Counts the members that stay after the intent, and after the leaves that are under way.
 std::size_t members_staying(const ring::Ring& ring, const topology::Intent& intent);
 
+/// Ends the message of each refusal that an operator may override.
+inline constexpr std::string_view skip_checks_advice = ". --skip-checks begins the change anyway";
+
 }  // namespace starling::node

@@ -132,6 +132,8 @@ METHODS = {
                               timeout_ms="duration"),
     "cluster.relabel": Method("once", "node", skip_checks="flag", dry_run="flag", timeout_ms="duration"),
     "cluster.replicas": Method("once", "node", skip_checks="flag", dry_run="flag", timeout_ms="duration"),
+    "cluster.reconcile": Method("once", "node", init="flag", keep_surplus="flag", installation="bytes", dry_run="flag",
+                                timeout_ms="duration"),
     "cluster.can_stop": Method("reads", "cluster", allow_outage="flag", timeout_ms="duration"),
     "cluster.recover": Method("once", "node", dry_run="flag", timeout_ms="duration"),
     "cluster.abort": Method("once", "node", timeout_ms="duration"),

@@ -65,6 +65,7 @@ struct Settings {
     node::InitMode init = node::InitMode::automatic;
     bool join_at_once = true;        ///< else an operator says `kvcli cluster join`
     std::vector<std::string> seeds;  ///< HOST:PORT; names are resolved again and again
+    std::string installation;
     std::optional<std::uint32_t> replicas;
     std::optional<std::uint32_t> partitions;
     std::optional<std::uint32_t> expected_nodes;

@@ -219,6 +219,12 @@ std::vector<Key> cluster_keys() {
           "cluster.seeds", AddressListForm(standard_peer_port), [](auto& s) -> auto& { return s.cluster.seeds; },
           "Peer addresses through which this node finds the cluster. Host names are resolved periodically.")),
       key(
+          "cluster.installation", TextForm{.word = "NAME", .bytes_max = 64},
+          [](auto& s) -> auto& { return s.cluster.installation; },
+          "A new node joins or creates a cluster only with nodes that have the same value here. It keeps the node out "
+          "of "
+          "an earlier installation that still answers at its seeds."),
+      key(
           "cluster.replicas", NumberForm{1, 16}, [](auto& s) -> auto& { return s.cluster.replicas; },
           "The replica count of a cluster created on this node; 3 if unset. `kvcli cluster replicas` changes it later.",
           "3"),

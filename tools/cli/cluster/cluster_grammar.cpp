@@ -117,6 +117,17 @@ void add_can_stop(const Builder& build, CLI::App& cluster) {
   tools::add_flag(*command, protocol::allow_outage, arguments->allow_outage);
 }
 
+void add_reconcile(const Builder& build, CLI::App& cluster) {
+  auto arguments = std::make_shared<ReconcileArguments>();
+  CLI::App* command = build.command<ReconcileArguments>(
+      cluster, "reconcile", "Make exactly these nodes the members: add missing ones, decommission the others",
+      arguments, reconcile);
+  command->add_option("node", arguments->nodes, node_help)->required()->delimiter(',');
+  add_method_flags(command, protocol::method("cluster.reconcile"), arguments->options);
+  command->add_flag("--wait", arguments->wait, "Repeat the step until they are the members")->excludes("--dry-run");
+  command->add_flag("--watch", arguments->watch, "Repeat the step for ever")->excludes("--dry-run", "--wait");
+}
+
 void add_init(const Builder& build, CLI::App& cluster) {
   auto peers = std::make_shared<std::vector<std::string>>();
   auto expected = std::make_shared<std::optional<std::uint32_t>>();
@@ -154,6 +165,7 @@ void add_cluster_commands(const Builder& build) {
   add_status(build, *cluster, "The same as 'status'");
   add_can_stop(build, *cluster);
   add_changes(build, *cluster);
+  add_reconcile(build, *cluster);
   add_recover(build, *cluster);
   add_upgrade(build, *cluster);
 }
