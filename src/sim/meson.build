@@ -24,6 +24,7 @@ sim_lib = static_library('sim',
   'atomic_clients.cpp', 'atomic_workload.cpp', 'backup_client.cpp', 'collection_clients.cpp', 'connection.cpp', 'damage_faults.cpp', 'deliveries.cpp', 'expiry_clients.cpp', 'file_clients.cpp',
   'dump.cpp', 'fault.cpp', 'fault_kinds.cpp', 'faults.cpp', 'host.cpp',
   'ledger.cpp', 'lost_votes.cpp', 'machine_faults.cpp', 'maintenance.cpp', 'moves.cpp', 'mutants.cpp', 'network.cpp', 'network_faults.cpp', 'orders.cpp',
+  'orchestrator.cpp', 'scaling.cpp',
   'open_load.cpp', 'pipeline_clients.cpp', 'pressure.cpp', 'recovery.cpp', 'redis_client.cpp', 'removed_users.cpp', 'rings.cpp', 'setting.cpp', 'settling.cpp', 'tcp.cpp', 'trace.cpp', 'trial.cpp', 'user_admins.cpp', 'workload.cpp', 'world.cpp',
   include_directories: sim_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 sim = declare_dependency(link_with: [sim_lib, sim_check_lib, planted_core_lib], include_directories: sim_include,

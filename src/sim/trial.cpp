@@ -28,6 +28,7 @@
 #include "sim/pressure.hpp"
 #include "sim/recovery.hpp"
 #include "sim/rings.hpp"
+#include "sim/scaling.hpp"
 #include "sim/user_admins.hpp"
 
 namespace starling::sim {
@@ -389,6 +390,7 @@ TrialResult run_trial(const TrialConfig& config) {
   mallopt(M_MMAP_MAX, 0);
   mallopt(M_TRIM_THRESHOLD, 1 << 30);
 #endif
+  if (config.scaling) return run_scaling(config);
   return config.pressure ? run_under_pressure(config) : Trial(config).run();
 }
 

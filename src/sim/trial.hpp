@@ -29,6 +29,7 @@ struct TrialConfig {
   bool lost_state{};  ///< likewise rollbacks or damage, also between the stages of a ring change
   bool maintenance{};  ///< no faults but the steps of an operator (maintenance.hpp)
   bool pressure{};  ///< no faults but a limit of capacity (pressure.hpp); the other options are ignored
+  bool scaling{};   ///< the wanted members change at random (scaling.hpp); likewise, but for the engine
   std::optional<bool> collections{};  ///< whether clients use them; without it the seed decides
   std::uint32_t replicas = 3;
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the

@@ -14,7 +14,7 @@ test('scenarios', scenarios, suite: ['scenarios', 'deep', 'long'], timeout: 1800
 subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_scenario', 'exclusion_scenario', 'expiry_scenario',
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
-  'zones_scenario']
+  'reconcile_scenario', 'zones_scenario']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp',
@@ -35,6 +35,7 @@ foreach replicas : ['3', '5']
 endforeach
 
 test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: ['scenarios', 'deep'], timeout: 600)
+test('scaling', kvsim, args: ['--seeds', '40', '--scaling'], suite: ['scenarios', 'deep'], timeout: 600)
 test('pressure', kvsim, args: ['--seed', '101', '--seeds', '30', '--pressure'], suite: ['scenarios', 'deep'], timeout: 600)
 test('scale', kvsim, args: ['--scale', '40'], suite: ['scenarios', 'deep'], timeout: 300)
 

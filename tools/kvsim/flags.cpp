@@ -64,6 +64,9 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_flag("--all-options", plan.all_options, "Let each seed draw the options above; a failure names its own")
       ->excludes("--nodes", "--engine", "--ring-changes", "--backups", "--data-model", "--no-collections",
                  "--maintenance", "--lost-state", "--replicas", "--pressure");
+  app.add_flag("--scaling", plan.scaling, "Reconcile wanted members that change at random, under crashes and cuts")
+      ->excludes("--nodes", "--ring-changes", "--backups", "--data-model", "--collections", "--maintenance",
+                 "--lost-state", "--replicas", "--pressure", "--all-options");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")
@@ -94,7 +97,7 @@ std::unique_ptr<CLI::App> program_flags(Plan& plan) {
   app->add_flag("--minimize", plan.minimize,
                 "Leave out faults, and cut the run short, as far as the (first) failure stays; tell the shortest story")
       ->excludes(jobs)
-      ->excludes("--pressure");
+      ->excludes("--pressure", "--scaling");
   app->add_flag("--list-mutants", plan.list_mutants, "The bugs that can be planted");
   app->add_flag("--json", plan.json, "One JSON object for each seed, and one for all");
   app->add_flag("--log", plan.log, "Print what the nodes log, before a seed's result")

@@ -43,6 +43,7 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
                           .lost_state = lost_state,
                           .maintenance = maintenance,
                           .pressure = pressure,
+                          .scaling = scaling,
                           .collections = collections,
                           .replicas = replicas,
                           .only = only,
@@ -68,6 +69,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.lost_state) command += " --lost-state";
   if (trial.maintenance) command += " --maintenance";
   if (trial.pressure) command += " --pressure";
+  if (trial.scaling) command += " --scaling";
   if (trial.collections) command += *trial.collections ? " --collections" : " --no-collections";
   if (trial.replicas != sim::TrialConfig{}.replicas) command += " --replicas " + std::to_string(trial.replicas);
   if (plan.mutant) command += fmt::format(" --mutant {}", plan.mutant->name);

@@ -28,6 +28,7 @@ struct Plan {
   bool lost_state{};
   bool maintenance{};
   bool pressure{};
+  bool scaling{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;
   bool all_options{};  ///< each seed draws the options above

@@ -1,0 +1,143 @@
+// The rules of a reconcile step, one situation at a time. `kvsim --scaling` combines them with faults.
+#include <fmt/format.h>
+
+#include "scene.hpp"
+#include "sim/rings.hpp"
+
+namespace starling::sim {
+namespace {
+
+/// Running nodes that are in no cluster yet, and have each other as seeds.
+struct Fleet {
+  using State = port::ReconcileReply::State;
+  using Hosts = std::vector<HostIndex>;
+
+  explicit Fleet(std::size_t hosts, std::size_t zones = 0)
+      : world({.hosts = hosts, .zones = zones, .engine = EngineKind::memory, .node = Scene::small_node()}) {
+    for (HostIndex host = 0; host < hosts; ++host)
+      for (HostIndex seed = 0; seed < hosts; ++seed) world.host(host).config().seeds.push_back(World::address_of(seed));
+    world.start_all();
+  }
+
+  port::ReconcileReply step(const Hosts& wanted, HostIndex at = 0) {
+    port::ChangeRequest request = options;
+    for (const HostIndex host : wanted) request.nodes.push_back({fmt::format("n{}", host), {}});
+    return std::get<port::ReconcileReply>(world.ask(at, request).value());
+  }
+  /// Repeats the step until it is done, or for half a minute.
+  port::ReconcileReply repeat(const Hosts& wanted, HostIndex at = 0) {
+    for (int steps = 0; steps < 40 && step(wanted, at).state != State::reconciled; ++steps) world.run_for(700ms);
+    return step(wanted, at);
+  }
+  void reach(const Hosts& wanted) {
+    const port::ReconcileReply reply = repeat(wanted);
+    REQUIRE_MESSAGE((reply.state == State::reconciled), reply.message);
+  }
+  void restart(HostIndex host) {
+    world.host(host).kill();
+    world.host(host).start();
+    world.run_for(5s);
+  }
+  std::size_t members() { return newest_ring(world) ? newest_ring(world)->members().size() : 0; }
+  std::string first_advice(HostIndex at) {
+    const auto problems = std::get<port::StatusReply>(world.ask(at, port::StatusRequest{}).value()).problems;
+    return problems.empty() ? "" : problems.front().advice;
+  }
+
+  World world;
+  port::ChangeRequest options{.kind = port::ChangeRequest::Kind::reconcile, .init = true};
+};
+
+TEST_CASE("reconcile: it creates a cluster only if asked to, and if every seed is known to be in none") {
+  Fleet fleet(4);
+  SUBCASE("not asked") { fleet.options.init = false; }
+  SUBCASE("a dry run") { fleet.options.dry_run = true; }
+  SUBCASE("a wanted node is down") { fleet.world.host(2).kill(); }
+  SUBCASE("another seed is down") { fleet.world.host(3).kill(); }
+  CHECK_FALSE(fleet.repeat({0, 1, 2}).member);
+  CHECK(fleet.members() == 0);
+  fleet.options.init = true;
+  fleet.options.dry_run = false;
+  fleet.world.start_all();
+  fleet.reach({0, 1, 2});
+  CHECK(fleet.members() == 3);
+  CHECK(fleet.step({0, 1, 2}, 3).handed_over);
+}
+
+TEST_CASE("reconcile: nobody leaves for a misspelt name, or if keys would lose a replica or a zone") {
+  Fleet fleet(4, 3);
+  fleet.reach({0, 1, 2, 3});
+  const Epoch before = newest_ring(fleet.world)->epoch();
+  CHECK(fleet.repeat({0, 1, 2, 33}).message.contains("'n33'"));
+  CHECK(fleet.repeat({0, 1}).message.contains("cluster replicas 2"));
+  CHECK(fleet.repeat({0, 1, 3}).message.contains("fewer zones"));
+  fleet.options.keep_surplus = true;
+  fleet.reach({0, 1, 2});
+  fleet.options.keep_surplus = false;
+  fleet.options.dry_run = true;
+  CHECK(fleet.repeat({0, 1, 2}).message.contains("would decommission n3"));
+  CHECK(newest_ring(fleet.world)->epoch() == before);
+}
+
+TEST_CASE("reconcile: a surplus member that is down stays, and the status says how to undo that") {
+  Fleet fleet(5);
+  fleet.reach({0, 1, 2, 3, 4});
+  fleet.world.host(4).kill();
+  fleet.world.run_for(10s);
+  CHECK((fleet.repeat({0, 1, 2}).state == Fleet::State::blocked));
+  CHECK(newest_ring(fleet.world)->find(fleet.world.host(4).id()) != nullptr);
+  CHECK(fleet.first_advice(0).contains("scale back up"));
+  fleet.world.host(4).start();
+  fleet.reach({0, 1, 2});
+  CHECK(fleet.members() == 3);
+  CHECK(fleet.first_advice(0) == "");
+}
+
+TEST_CASE("reconcile: a member that is cut off does not call its outdated ring reconciled") {
+  Fleet fleet(4);
+  fleet.reach({0, 1, 2});
+  for (const HostIndex other : {0, 1, 3}) fleet.world.cut(2, other);
+  CHECK(fleet.step({0, 1, 2}, 2).message.contains("majority"));
+}
+
+TEST_CASE("reconcile: nodes that have moved to one machine stop sharing keys") {
+  Fleet fleet(4);
+  fleet.reach({0, 1, 2, 3});
+  for (const HostIndex host : {2, 3}) {
+    fleet.world.host(host).label("", "shared");
+    fleet.restart(host);
+  }
+  fleet.reach({0, 1, 2, 3});
+  const ring::Ring ring = newest_ring(fleet.world).value();
+  for (const PartitionId partition : ring.partitions_of(fleet.world.host(2).id()))
+    CHECK_FALSE(ring.owns(fleet.world.host(3).id(), partition));
+}
+
+TEST_CASE("installations: an empty node takes over only in its own") {
+  Fleet fleet(3);
+  fleet.reach({0, 1, 2});
+  Host& host = fleet.world.host(2);
+  host.kill();
+  host.disk().wipe();
+  host.config().init = node::InitMode::automatic;
+  host.config().installation = "next";
+  host.start();
+  fleet.world.run_for(30s);
+  CHECK(newest_ring(fleet.world)->find(host.id()) == nullptr);
+  CHECK(fleet.first_advice(2).contains("cluster.installation"));
+  host.config().installation.clear();
+  fleet.restart(2);
+  fleet.reach({0, 1, 2});
+  CHECK(newest_ring(fleet.world)->find(host.id()) != nullptr);
+}
+
+TEST_CASE("installations: nodes of two cannot found one cluster") {
+  Fleet fleet(3);
+  fleet.world.host(2).config().installation = "other";
+  fleet.restart(2);
+  CHECK_FALSE(fleet.world.found());
+  CHECK_FALSE(fleet.repeat({0, 1, 2}).member);
+}
+
+}  // namespace
+}  // namespace starling::sim
