@@ -1,4 +1,6 @@
 # A secured cluster of three on one machine. See docs/operate/containers.md.
+name: starling
+
 x-image: &image
   image: ${STARLING_IMAGE:-starling:0.6.0}
   pull_policy: never
@@ -22,6 +24,8 @@ x-settings: &settings
 services:
   key:
     <<: *image
+    # Builds the image of all services if it is missing.
+    build: {context: ../.., dockerfile: configs/container/Containerfile}
     command: [sh, -c, "cd /etc/starling/key && { test -e cluster.key || kvcli security init cluster.key; }"]
     volumes: ["key:/etc/starling/key"]
     healthcheck: {disable: true}
@@ -47,12 +51,16 @@ services:
     volumes: ["key:/etc/starling/key:ro", "db-3:/var/lib/starling"]
     ports: ["127.0.0.1:4721:4701", "127.0.0.1:4723:4703"]
 
+  # Founds the cluster. It keeps running, because `up --wait` fails if a service exits that no other waits for.
   assemble:
     <<: *image
-    command: [starling-assemble, db-1, db-2, db-3]
-    environment: *settings
+    restart: unless-stopped
+    command: [kvcli, cluster, reconcile, db-1, db-2, db-3, --init, --keep-surplus, --watch]
+    environment: {<<: *settings, STARLING_NODE: "db-1:4701,db-2:4701,db-3:4701"}
     volumes: ["key:/etc/starling/key:ro"]
-    healthcheck: {disable: true}
+    healthcheck:
+      test: [CMD, kvcli, cluster, reconcile, db-1, db-2, db-3, --keep-surplus, --dry-run]
+      timeout: 20s
     depends_on: [db-1, db-2, db-3]
 
 volumes: {key: {}, db-1: {}, db-2: {}, db-3: {}}

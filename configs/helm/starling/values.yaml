@@ -1,4 +1,12 @@
-# The number of pods. Change it with `helm upgrade`, which first moves the data off the pods that it removes.
+# For a parent chart's `condition`. If false, the chart renders nothing.
+enabled: true
+
+# Objects are named RELEASE, or RELEASE-starling in a subchart. nameOverride makes that RELEASE-OVERRIDE, and
+# fullnameOverride replaces it. The volumes are found by this name, so do not change it later.
+nameOverride: ""
+fullnameOverride: ""
+
+# The number of pods. A pod that is scaled away hands over its data before it stops.
 nodes: 3
 
 image:
@@ -6,6 +14,8 @@ image:
   repository: ""
   # Defaults to the chart's appVersion.
   tag: ""
+  # Pins the image, as in "sha256:...".
+  digest: ""
   pullPolicy: IfNotPresent
   # Names of Secrets.
   pullSecrets: []
@@ -13,13 +23,35 @@ image:
 # An existing Secret whose entry cluster.key is the file from `kvcli security init`. Defaults to RELEASE-key.
 keySecret: ""
 
+# Existing Secrets with your own certificates, such as those of cert-manager.
+tls:
+  # Has tls.crt and tls.key, for the client ports.
+  secret: ""
+  # Has ca.crt, the authority whose client certificates can log in.
+  clientCaSecret: ""
+
 # Sections of configs/kvnode.toml, such as {log: {format: json}}. A change restarts the pods one at a time.
 settings: {}
 
 # Serves Redis clients on port 6379, with TLS.
 redis: false
 
-# Each pod's volume. Kubernetes does not let an upgrade change these.
+# The Service for clients.
+service:
+  type: ClusterIP
+  loadBalancerSourceRanges: []
+  labels: {}
+  annotations: {}
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  # An existing Secret with ca.pem, and with the token of a user who has the role monitor. Defaults to NAME-monitor.
+  secret: ""
+  interval: ""
+  labels: {}
+
+# Each pod's volume. An upgrade alone cannot change these: see "Growing the volumes" in docs/operate/containers.md.
 storage:
   size: 10Gi
   className: ""
@@ -29,7 +61,7 @@ resources:
   requests: {cpu: 500m, memory: 2Gi}
   limits: {memory: 2Gi}
 
-# Never puts two pods on one machine. Turn it off only for trials: that machine's failure can then lose data.
+# Never puts two pods on one machine. If false, a key's replicas still go to different machines where there are enough.
 onePodPerMachine: true
 
 zones:
@@ -39,6 +71,14 @@ zones:
 
 # How long a terminating pod keeps serving while its stop would cost some key its quorum.
 stopWaitSeconds: 600
+
+# How long a pod that is scaled away may take to hand over its data. A change applies to pods that start afterwards.
+handoverSeconds: 3600
+
+# The job that refuses an unsafe upgrade or rollback.
+check:
+  enabled: true
+  deadlineSeconds: 240
 
 backup:
   # An existing PersistentVolumeClaim. Setting it turns backups on.
@@ -50,14 +90,40 @@ backup:
   keep: 3
   # Public keys of `kvcli backup keygen`, each "starling-public-key:...". Setting one encrypts the backups.
   encryptTo: []
+  # A backup that takes longer is stopped, so that it does not hold up the next one.
+  deadlineSeconds: 82800
 
-# Of the backup and of the chart's other short-lived containers.
+# Of the jobs, the reconciler and the nodes' init container.
 jobResources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 1Gi}
 
-clusterDomain: cluster.local
+# The account of the nodes and the reconciler. The chart binds its roles to it, also if it does not create it.
+serviceAccount:
+  create: true
+  # Defaults to the name of the other objects.
+  name: ""
+  annotations: {}
+
+# On all objects and pods, but not on the volumes' claims.
+commonLabels: {}
+commonAnnotations: {}
+# On the nodes' pods.
+podLabels: {}
 podAnnotations: {}
+# On the jobs, their pods and the reconciler's pod.
+jobLabels: {}
+jobAnnotations: {}
+
+# For the nodes and for the check before an upgrade, in the form that Kubernetes gives them.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# For the nodes, in addition to onePodPerMachine. The other pods take only nodeAffinity.
+affinity: {}
+
+clusterDomain: cluster.local
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""

@@ -1,16 +1,42 @@
-{{- if .Values.zones.enabled }}
-{{- $role := print "starling:" .Release.Namespace ":" .Release.Name }}
+{{- if include "starling.on" .Values.enabled }}
+{{- include "starling.names" . }}
+{{- /* Terminating pods need the account and its role to learn that the release has been uninstalled. */}}
+{{- $keep := dict "helm.sh/resource-policy" "keep" }}
+{{- if include "starling.on" (.Values.serviceAccount).create }}
+{{- $annotations := merge (dict) $keep ((.Values.serviceAccount).annotations | default dict) }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "starling.labels" . | nindent 4 }}
+  name: {{ quote .Account }}
+  {{- include "starling.metadata" (list . "node" nil $annotations) | nindent 2 }}
+---
+{{- end }}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ .Name }}
+  {{- include "starling.metadata" (list . "node" nil $keep) | nindent 2 }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Name }}], verbs: [get]}
+  - {apiGroups: [""], resources: [services], resourceNames: [{{ .Name }}-peers], verbs: [get]}
+  - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ .Name }}
+  {{- include "starling.metadata" (list . "node" nil $keep) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ quote .Account }}, namespace: {{ quote .Release.Namespace }}}
+{{- if .Values.zones.enabled }}
+{{- $role := print "starling:" .Release.Namespace ":" .Name }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ quote $role }}
-  labels: {{- include "starling.labels" . | nindent 4 }}
+  {{- include "starling.metadata" (list . "node" nil nil) | nindent 2 }}
 rules:
   - {apiGroups: [""], resources: [nodes], verbs: [get]}
 ---
@@ -18,8 +44,9 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ quote $role }}
-  labels: {{- include "starling.labels" . | nindent 4 }}
+  {{- include "starling.metadata" (list . "node" nil nil) | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ quote $role }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ .Release.Name }}, namespace: {{ quote .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ quote .Account }}, namespace: {{ quote .Release.Namespace }}}
+{{- end }}
 {{- end }}

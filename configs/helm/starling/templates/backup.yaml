@@ -1,21 +1,25 @@
-{{- if .Values.backup.claim }}
+{{- if and (include "starling.on" .Values.enabled) .Values.backup.claim }}
+{{- include "starling.names" . }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ .Release.Name }}-backup
-  labels: {{- include "starling.labels" . | nindent 4 }}
+  name: {{ .Name }}-backup
+  {{- include "starling.metadata" (list . "backup" nil nil) | nindent 2 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
   concurrencyPolicy: Forbid
   jobTemplate:
+    metadata:
+      {{- include "starling.metadata" (list . "backup" .Values.jobLabels .Values.jobAnnotations) | nindent 6 }}
     spec:
       backoffLimit: 2
+      activeDeadlineSeconds: {{ .Values.backup.deadlineSeconds | default 82800 | int }}
       template:
         metadata:
-          labels: {{- include "starling.labels" . | nindent 12 }}
+          {{- include "starling.metadata" (list . "backup" .Values.jobLabels .Values.jobAnnotations) | nindent 10 }}
         spec:
           restartPolicy: Never
-          {{- include "starling.pod" . | nindent 10 }}
+          {{- include "starling.jobPod" . | nindent 10 }}
             - name: backup
               persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}
           containers:
@@ -31,8 +35,9 @@ spec:
                   mkdir -p "/backup/${cluster:?no member answers}"
                   exec starling-backup "/backup/$cluster" {{ int .Values.backup.keep }} {{ int .Values.backup.increments }}
               env:
-                {{- include "starling.login" . | nindent 16 }}
-                - {name: STARLING_NODE, value: "{{ .Release.Name }}:4701"}
+                {{- include "starling.env" . | nindent 16 }}
+                - {name: STARLING_NODE, value: "{{ .Name }}:4701"}
+                - {name: TMPDIR, value: /backup}
                 {{- with .Values.backup.encryptTo }}
                 - {name: STARLING_ENCRYPT_TO, value: {{ join " " . | quote }}}
                 {{- end }}

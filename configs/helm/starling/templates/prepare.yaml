@@ -1,30 +1,71 @@
-# Checks the new image and settings, and decommissions surplus nodes. If it fails, Helm changes no pod.
+{{- if and (include "starling.on" .Values.enabled) (include "starling.on" (.Values.check).enabled) }}
+{{- include "starling.names" . }}
+{{- $hook := dict "helm.sh/hook" "pre-upgrade,pre-rollback"
+      "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- $early := merge (dict "helm.sh/hook-weight" "-1") $hook }}
+{{- $annotations := merge (dict) $hook (.Values.jobAnnotations | default dict) }}
+{{- $job := include "starling.prepare" . }}
+# The check has its own account, because it can run before the release's other objects exist.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ .Name }}-prepare
+  {{- include "starling.metadata" (list . "prepare" nil $early) | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ .Name }}-prepare
+  {{- include "starling.metadata" (list . "prepare" nil $early) | nindent 2 }}
+rules:
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ .Name }}-prepare
+  {{- include "starling.metadata" (list . "prepare" nil $early) | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Name }}-prepare}
+subjects:
+  - {kind: ServiceAccount, name: {{ .Name }}-prepare, namespace: {{ quote .Release.Namespace }}}
+---
+# Checks an upgrade, and changes nothing. If it fails, Helm changes no pod.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-prepare
-  labels: {{- include "starling.labels" . | nindent 4 }}
-  annotations:
-    helm.sh/hook: pre-upgrade,pre-rollback
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-spec:
-  backoffLimit: 0
-  template:
-    metadata:
-      labels: {{- include "starling.labels" . | nindent 8 }}
-    spec:
-      restartPolicy: Never
-      {{- include "starling.pod" . | nindent 6 }}
-      containers:
-        - name: prepare
-          {{- include "starling.container" . | nindent 10 }}
-          args:
-            - sh
-            - -ec
-            - |
-              kvnode --config /etc/starling/kvnode.toml --print-config 2>&1 >/dev/null | { ! grep . >&2; }
-              exec starling-shrink {{ .Release.Name }} {{ .Values.nodes }} {{ include "starling.domain" . }}
-          env:
-            {{- include "starling.login" . | nindent 12 }}
-            {{- include "starling.settings" . | nindent 12 }}
-          resources: {{ toJson .Values.jobResources }}
+  {{- /* `helm template` renders an installation, and `kubectl apply` cannot change an existing job. */}}
+  name: {{ .Name }}-prepare{{ if .Release.IsInstall }}-{{ sha256sum $job | trunc 8 }}{{ end }}
+  {{- include "starling.metadata" (list . "prepare" .Values.jobLabels $annotations) | nindent 2 }}
+spec: {{- $job | nindent 2 }}
+{{- end }}
+
+{{- define "starling.prepare" -}}
+backoffLimit: 0
+activeDeadlineSeconds: {{ (.Values.check).deadlineSeconds | default 240 | int }}
+ttlSecondsAfterFinished: 86400
+template:
+  metadata:
+    {{- include "starling.metadata" (list . "prepare" .Values.jobLabels .Values.jobAnnotations) | nindent 4 }}
+  spec:
+    restartPolicy: Never
+    serviceAccountName: {{ .Name }}-prepare
+    {{- include "starling.jobPod" . | nindent 4 }}
+      {{- include "starling.nodeVolumes" . | nindent 6 }}
+    containers:
+      - name: prepare
+        {{- include "starling.container" . | nindent 8 }}
+          {{- include "starling.nodeMounts" . | nindent 10 }}
+        args:
+          - sh
+          - -ec
+          - |
+            command -v starling-prepare >/dev/null || { echo "the image is too old: set image.tag" >&2; exit 1; }
+            exec starling-prepare {{ .Values.nodes }} {{ include "starling.template" . }} \
+              {{ urlquery "app.kubernetes.io/instance=" .Release.Name ",app.kubernetes.io/name in (starling," .App ")"
+                   ",app.kubernetes.io/component notin (reconciler,prepare,backup)" }}
+        env:
+          {{- include "starling.env" . | nindent 10 }}
+          {{- include "starling.settings" . | nindent 10 }}
+        resources: {{ toJson .Values.jobResources }}
+{{- end }}

@@ -1,10 +1,17 @@
+{{- if include "starling.on" .Values.enabled }}
+{{- include "starling.names" . }}
+{{- $service := .Values.service | default dict }}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "starling.labels" . | nindent 4 }}
+  name: {{ .Name }}
+  {{- include "starling.metadata" (list . "client" $service.labels $service.annotations) | nindent 2 }}
 spec:
-  selector: {{- include "starling.selector" . | nindent 4 }}
+  type: {{ $service.type | default "ClusterIP" }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector: {{ include "starling.selector" (list . "node") }}
   ports:
     - {name: client, port: 4701}
     - {name: https, port: 4703}
@@ -12,15 +19,18 @@ spec:
     - {name: redis, port: 6379}
     {{- end }}
 ---
+# The UID of this Service identifies the installation.
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-peers
-  labels: {{- include "starling.labels" . | nindent 4 }}
+  name: {{ .Name }}-peers
+  {{- include "starling.metadata" (list . "peers" nil nil) | nindent 2 }}
 spec:
   clusterIP: None
   # Nodes must find each other before they can be ready.
   publishNotReadyAddresses: true
-  selector: {{- include "starling.selector" . | nindent 4 }}
+  selector: {{ include "starling.selector" (list . "node") }}
   ports:
     - {name: peer, port: 4702}
+    - {name: https, port: 4703}
+{{- end }}

@@ -1,0 +1,28 @@
+{{- if and (include "starling.on" .Values.enabled) (.Values.serviceMonitor).enabled }}
+{{- include "starling.names" . }}
+{{- $secret := .Values.serviceMonitor.secret | default (print .Name "-monitor") }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: {{ .Name }}
+  {{- include "starling.metadata" (list . "peers" .Values.serviceMonitor.labels nil) | nindent 2 }}
+spec:
+  selector:
+    matchLabels: {{ include "starling.selector" (list . "peers") }}
+  endpoints:
+    - port: https
+      scheme: https
+      {{- with .Values.serviceMonitor.interval }}
+      interval: {{ quote . }}
+      {{- end }}
+      authorization:
+        credentials: {name: {{ quote $secret }}, key: token}
+      tlsConfig:
+        serverName: starling.cluster
+        ca:
+          secret: {name: {{ quote $secret }}, key: ca.pem}
+      # The alerts expect this job, and a pod's name outlives its address.
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: starling}
+        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+{{- end }}
