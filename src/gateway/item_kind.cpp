@@ -14,24 +14,28 @@ class KindChange final : public Task::State {
 
   /// Searches once before closing, so that a mistaken command does not disturb a bucket that is in use.
   void start() {
-    is_closed_ = task_.gateway().access.policy().defaults_of(change().bucket).kind_change != 0;
     task_.call().options.r = {QuorumLevel::Kind::all};
-    if_empty({}, [this] { close(); });
+    present().kind_change != 0 ? close() : if_empty({}, [this] { close(); });
   }
 
  private:
   const ring::BucketChange& change() const { return request_.change.bucket; }
+  ring::BucketDefaults present() const { return task_.gateway().access.policy().defaults_of(change().bucket); }
 
   void close() {
-    is_closed_ = true;  // also if the outcome is unknown
     apply({.bucket = change().bucket, .kind_change = change().kind_change}, [this](const port::PolicyReply& reply) {
       if (!reply.unaware.empty()) return refuse(needs_all_members(reply.unaware.front() + " does not answer"));
-      if_empty({}, [this] { apply(change(), [this](port::PolicyReply done) { task_.finish_with(std::move(done)); }); });
+      if_empty({}, [this] { commit(); });
     });
+  }
+
+  void commit() {
+    apply(change(), [this](port::PolicyReply done) { task_.finish_with(std::move(done)); });
   }
 
   void if_empty(const Bytes& cursor, const Then<>& then) {
     list_collections(task_, {.bucket = change().bucket, .cursor = cursor}, [this, then](port::ClientReply&& reply) {
+      if (present().atomic_items == change().atomic_items) return commit();  // another command came first
       if (auto* failure = std::get_if<port::Failure>(&reply)) return refuse(needs_all_members(failure->error.message));
       const auto& page = std::get<port::ScanReply>(reply);
       if (page.items.empty()) return page.cursor.empty() ? then() : if_empty(page.cursor, then);
@@ -51,12 +55,13 @@ class KindChange final : public Task::State {
     });
   }
 
-  /// Opens the bucket with its former kind, and fails with the first error.
+  /// Opens the bucket if this command holds it closed. With another id, that cannot alter the kind.
   void refuse(const Error& error) {
-    if (!error_) error_ = error;
-    if (!std::exchange(is_closed_, false)) return task_.fail(*error_);
-    apply({.bucket = change().bucket, .atomic_items = !*change().atomic_items, .kind_change = change().kind_change},
-          [this](const port::PolicyReply&) { task_.fail(*error_); });
+    if (present().kind_change != change().kind_change) return task_.fail(error);
+    port::PolicyRequest open = request_;
+    open.change.bucket = {
+        .bucket = change().bucket, .atomic_items = present().atomic_items, .kind_change = ~change().kind_change};
+    task_.send(Purpose::client, std::move(open), [this, error](port::ClientReply&&) { task_.fail(error); });
   }
 
   static Error needs_all_members(const std::string& cause) {
@@ -66,8 +71,6 @@ class KindChange final : public Task::State {
 
   Task& task_;
   port::PolicyRequest request_;
-  bool is_closed_{};
-  std::optional<Error> error_;
 };
 
 const ring::Key* written_key(const port::ClientRequest& request) {

@@ -57,11 +57,11 @@ void adopt_placement(Cluster& cluster, const ring::Ring& before, Instant now, po
   cluster.coordinator.on_ring(cluster.view(now), out);
 }
 
-/// Returns whether some bucket's items are atomic under `policy`, and plain under `other`.
-bool has_more_atomic_items(const ring::Policy& policy, const ring::Policy& other) {
-  return std::ranges::any_of(policy.buckets, [&](const auto& bucket) {
-    return bucket.second.atomic_items && !other.defaults_of(bucket.first).atomic_items;
-  });
+std::vector<BytesView> buckets_with_atomic_items(const ring::Ring& ring) {
+  std::vector<BytesView> buckets;
+  for (const auto& [name, defaults] : ring.policy().buckets)
+    if (defaults.atomic_items) buckets.emplace_back(name);
+  return buckets;
 }
 
 /// Sends the present ring to its members and to those of the ring before.
@@ -173,8 +173,7 @@ void RingChanges::adopt(Cluster& cluster, const ring::Ring& before, Instant now,
   if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);
   if (!ring::same_placement(before, ring))
     adopt_placement(cluster, before, now, out);
-  else if (has_more_atomic_items(before.policy(), ring.policy()) ||
-           has_more_atomic_items(ring.policy(), before.policy()))
+  else if (buckets_with_atomic_items(before) != buckets_with_atomic_items(ring))
     cluster.coordinator.on_ring(cluster.view(now), out);  // the bucket's watches must start again
   cluster.atomic.on_ring(cluster.view(now), out);
   cluster.new_lineage.on_ring(before, ring);

@@ -99,6 +99,8 @@ std::shared_ptr<gateway::Gateway> secured_gateway(const Host& host) {
 
 void call(Host& host, gateway::Operation operation, std::function<void(std::optional<Results>)> done, Bytes body,
           ReplyObserver observer) {
+  if (gateway::Access& access = host.gateway()->access; host.up() && host.policy()->buckets != access.buckets())
+    access.set_policy({.buckets = host.policy()->buckets});
   std::make_shared<GatewayConnection>(host, host.gateway(), std::move(done), std::move(body))
       ->start(std::move(operation), std::move(observer));
 }

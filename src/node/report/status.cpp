@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/printable.hpp"
 #include "node/report/collections.hpp"
 #include "node/report/load_status.hpp"
 #include "node/report/node_names.hpp"
@@ -202,6 +203,11 @@ port::StatusReply make_status(StatusSource source) {
       if (auto problem = unsteady_problem(member, source)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)
       if (auto problem = downgrade_problem(member, *source.ring)) status.problems.push_back(std::move(*problem));
+    for (const auto& [bucket, defaults] : source.ring->policy().buckets)
+      if (defaults.kind_change != 0)
+        status.problems.push_back(
+            {fmt::format("the items of bucket '{}' are closed while their kind changes", printable(bucket)),
+             "if 'kvcli bucket set --items' was interrupted, run it again with either kind"});
     add_partition_problems(!source.impairments.recovering.empty(), status);
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }
