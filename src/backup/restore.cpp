@@ -83,20 +83,22 @@ Outcome<bool> takes_items(const Environment& environment, const Chain& chain, co
 }
 
 /// Declares the selected buckets' items atomic where the backup's are. Reports the buckets that cannot change.
-void declare_atomic_items(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
-                          DefaultsByBucket& present) {
+Outcome<> declare_atomic_items(const Environment& environment, const Metadata& metadata, const RestoreOptions& options,
+                               DefaultsByBucket& present) {
   for (const auto& [name, saved] : metadata.buckets) {
     if (saved.atomic_items != true || has_atomic_items(present, name) || !selects(options.buckets, name) ||
         options.keep_defaults)
       continue;
     if (!options.dry_run)
       if (const auto set = api::Buckets(environment.client).set(name, {.atomic_items = true}); !set) {
+        if (set.error().code == api::ErrorCode::unavailable) return cluster_error(set.error());
         environment.observer.note(
             fmt::format("bucket {} cannot get atomic items: {}", quote_key(name), set.error().message));
         continue;
       }
     present[name].atomic_items = true;
   }
+  return {};
 }
 
 /// Fails if the selection has items for a bucket whose items are now of the other kind.
@@ -275,7 +277,7 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   if (!defaults && !exact && defaults.error().code == api::ErrorCode::unsupported) defaults = DefaultsByBucket();
   if (!defaults) return cluster_error(defaults.error());
   DefaultsByBucket declared = *defaults;
-  declare_atomic_items(environment, chain.front().metadata, options, declared);
+  if (auto done = declare_atomic_items(environment, chain.front().metadata, options, declared); !done) return done;
   if (auto same = check_item_kinds(environment, chain, options, declared); !same) return same;
   if (!options.dry_run) defaults = std::move(declared);
   const RestoreRule rule =

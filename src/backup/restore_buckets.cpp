@@ -39,9 +39,10 @@ Outcome<> restore_buckets(const Environment& environment, const Metadata& metada
     } else if (options.dry_run) {
       fate = fmt::format("would be {} (that needs the role admin)", fate);
     } else if (const auto report = buckets.set(name, saved); !report) {
-      if (report.error().code != api::ErrorCode::denied) return cluster_error(report.error());
-      fate = "NOT restored: repeat the restore with the role admin";
-      if (exact) outcome = cluster_error(report.error());
+      const bool is_denied = report.error().code == api::ErrorCode::denied;
+      if (!is_denied && !saved.atomic_items) return cluster_error(report.error());
+      fate = "NOT restored: " + (is_denied ? "repeat the restore with the role admin" : report.error().message);
+      if (exact || !is_denied) outcome = cluster_error(report.error());
     }
     environment.observer.note(fmt::format("defaults of bucket {} {}", quote_key(name), fate));
   }
