@@ -116,7 +116,8 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
   } else if (!memory.pending_founding.empty()) {
     // The vote is binding, so an unreadable one must stop the node.
     if (auto resumed = rooms.founding.resume(memory.pending_founding, now, out); !resumed)
-      rooms.halt("the pending founding in the data directory cannot be read: empty the directory", out);
+      return rooms.halt("the pending founding in the data directory cannot be read: empty the directory", out);
+    if (!founds_alone(rooms.config)) find_cluster(rooms, now, out);  // the founding may have failed
   } else if (founds_alone(rooms.config)) {
     rooms.founding.found_alone(now, out);
   } else {

@@ -64,6 +64,20 @@ TEST_CASE("reconcile: it creates a cluster only if asked to, and if every seed i
   CHECK(fleet.step({0, 1, 2}, 3).handed_over);
 }
 
+TEST_CASE("reconcile: a node that restarted during a failed founding asks to join afterwards") {
+  Fleet fleet(4);
+  bool has_voted = false;
+  fleet.world.host(0).misses = [&](const wire::Message& message) {
+    has_voted |= std::holds_alternative<wire::FoundingVote>(message);
+    return std::holds_alternative<wire::FoundingVote>(message);
+  };
+  for (; !has_voted; fleet.world.run_for(700ms)) fleet.step({0, 1, 2, 3});
+  fleet.restart(3);
+  fleet.world.host(0).misses = nullptr;
+  fleet.reach({0, 1, 2});
+  fleet.reach({0, 1, 2, 3});
+}
+
 TEST_CASE("reconcile: nobody leaves for a misspelt name, or if keys would lose a replica or a zone") {
   Fleet fleet(4, 3);
   fleet.reach({0, 1, 2, 3});
