@@ -154,16 +154,23 @@ class Scaling {
   }
 
   void verify() {
-    Recovery recovery(world_, clients_, history_, {keys, config_.recovery, Convergence::by_itself});
+    // These nodes have the default interval of anti-entropy, which mends what a crash has kept from a third replica.
+    const Duration within = config_.recovery + world_.config().node.repair.interval;
+    Recovery recovery(world_, clients_, history_, {keys, within, Convergence::by_itself});
     Dump end = recovery.run();
     if (recovery.violations().empty()) atomics_.verify(config_.recovery);
     atomics_.check({});
     ledger_.annotate(history_);
     deliveries_.annotate(history_);
-    result_.violations = check(history_, {.moves = moves_.moves(history_.keys(), {}),
-                                          .holdings = std::move(end.holdings),
-                                          .owings = std::move(end.owings),
-                                          .at = end.at});
+    Verdict plain;
+    check(history_,
+          {.moves = moves_.moves(history_.keys(), {}),
+           .holdings = std::move(end.holdings),
+           .owings = std::move(end.owings),
+           .at = end.at},
+          plain);
+    result_.violations = plain.take();
+    for (const Coverage& part : {ledger_.coverage(), plain.coverage, atomic_.coverage}) result_.coverage.add(part);
     if (!result_.violations.empty()) result_.story = story_of(history_, result_.violations.front().key, {});
     for (const auto& more : {ledger_.violations(), recovery.violations(), end.violations, atomic_.take()})
       std::ranges::copy(more, std::back_inserter(result_.violations));
