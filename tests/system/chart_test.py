@@ -1,209 +1,251 @@
-"""Runs the Helm chart's rendered commands and probes against real nodes. containers/release.py plays Kubernetes."""
+"""Runs the Helm chart with real nodes on a real Kubernetes control plane. containers/ plays kubelets, DNS and storage.
 
-import concurrent.futures
-import contextlib
-import http.server
-import json
+    chart_test.py [CLASS[.TEST]]...
+"""
+
+import os
 import pathlib
-import shutil
-import ssl
+import subprocess
 import sys
-import threading
-import unittest
-from collections.abc import Iterator
 
 import harness
-from chaos.programs import SOURCE, execute, version
-from containers import container, network
-from containers.release import CHART, HELM, Release, render
-from secured import KVCLI
-
-sys.path.insert(0, str(SOURCE / "src/python"))
-import starling  # noqa: E402
+from chaos.programs import SOURCE, execute, succeeds, version
+from chart_values import Rendering  # noqa: F401
+from containers import network, story
+from containers.container import Image
+from containers.control_plane import self_signed
 
 
-class Rendering(unittest.TestCase):
-    def test_the_chart_passes_the_lint_and_names_this_release(self) -> None:
-        execute(HELM, "lint", "--strict", CHART, "--set=image.repository=r,zones.enabled=true,backup.claim=b")
-        self.assertIn(f'"starling:{version()}"', json.dumps(render()))
-
-    def test_mistakes_are_refused(self) -> None:
-        for message, values in {"replicaCount": {"replicaCount": 5}, "nodes": {"nodes": 0},
-                                "image.repository": {"image": {}},
-                                "cluster.init is set by the chart": {"settings": {"cluster": {"init": True}}}}.items():
-            with self.assertRaisesRegex(AssertionError, message):
-                render(**values)
-
-    def test_backups_get_public_keys_and_no_private_one(self) -> None:
-        keys = ["starling-public-key:" + letter * 48 for letter in "AB"]
-        self.assertNotIn("STARLING_ENCRYPT_TO", json.dumps(render(backup={"claim": "b"})))
-        self.assertIn(json.dumps({"name": "STARLING_ENCRYPT_TO", "value": " ".join(keys)}),
-                      json.dumps(render(backup={"claim": "b", "encryptTo": keys})))
-        with self.assertRaisesRegex(AssertionError, "encryptTo"):
-            render(backup={"claim": "b", "encryptTo": [keys[0].replace("public", "private")]})
-
-    def test_the_disruption_budget_covers_the_nodes(self) -> None:
-        specs = {manifest["kind"]: manifest["spec"] for manifest in render()}
-        self.assertEqual(specs["PodDisruptionBudget"],
-                         {"maxUnavailable": 1, "selector": specs["StatefulSet"]["selector"]})
-
-
-class KubernetesNodes(http.server.BaseHTTPRequestHandler):
-    def do_GET(self) -> None:
-        zone = "aabc"[int(self.path.removeprefix("/api/v1/nodes/machine-db-"))]
-        body = json.dumps({"metadata": {"labels": {"topology.kubernetes.io/zone": zone}}}).encode()
-        self.send_response_only(200 if self.headers["Authorization"] == "Bearer secret" else 401)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-
-class Running(harness.SystemTest):
-    def setUp(self) -> None:
-        super().setUp()
-        execute(KVCLI, "security", "init", container.volume(self.root / "db-key") / "cluster.key")
-        self.release = Release(self.root)
-        self.addCleanup(self.release.uninstall)
-        self.written = 0
-
-    def tearDown(self) -> None:
-        result = self._outcome.result
-        if any(test is self for test, _ in result.failures + result.errors):
-            for log in sorted(self.root.glob("*.log")):
-                print(f"--- {log.name}\n{log.read_text()[-2000:]}", file=sys.stderr)
-
-    def kvcli(self, *words: str) -> str:
-        return self.release.pods[0].container.run("kvcli", "--timeout=30s", *words)
-
-    def install(self, **values: object) -> None:
-        self.release.apply(**values)
-        self.login = starling.Login.parse(self.kvcli("user", "add", "shop", "--write-all", "-o", "-"))
-
-    def client(self) -> starling.Client:
-        return starling.Client([f"{pod.host.address}:4701" for pod in self.release.pods.values()], login=self.login,
-                               timeout=30)
-
-    @contextlib.contextmanager
-    def load(self) -> Iterator[None]:
-        """Writes plain keys and counts them in an atomic one. No request may fail, and no write be lost."""
-        stop = threading.Event()
-
-        def write() -> None:
-            while not stop.wait(0.05):
-                client[f"key{self.written}"] = "value"
-                client.atomic_add("count", 1)
-                self.written += 1
-
-        with self.client() as client, concurrent.futures.ThreadPoolExecutor() as pool:
-            writer = pool.submit(write)
-            try:
-                harness.wait_for_more(20, lambda: self.written, writer.done)
-                yield
-                harness.wait_for_more(5, lambda: self.written, writer.done)
-            finally:
-                stop.set()
-            writer.result()
-        self.expect_data()
-
-    def expect_data(self) -> None:
-        self.assertCountEqual(self.kvcli("list").split(), [f"key{i}" for i in range(self.written)])
-        self.assertEqual(int(self.kvcli("atomic", "get", "count")), self.written)
-
-    def members(self, field: str = "name") -> list[str]:
-        """Waits until the status is healthy, and returns a field of each member."""
-        status = self.wait_until(lambda: self.kvcli("-f", "json", "cluster", "status", "--wait"), every=1,
-                                 tolerate=AssertionError)
-        return sorted(member[field] for member in json.loads(status)["members"] if member["in_ring"])
-
+class Changes(story.Story):
     def test_restarts_and_a_lost_volume(self) -> None:
-        release = self.release
         self.install()
         ids, addresses = self.members("id"), self.members("peer")
-        with self.assertRaisesRegex(AssertionError, "KVNODE_LOG_LEVL"):
-            release.apply(settings={"log": {"levl": "info"}})
         with self.load():
-            release.apply(redis=True, settings={"handoff": {"max_hints": 2_000_000}, "http": {
+            self.release.upgrade(redis=True, settings={"handoff": {"max_hints": 2_000_000}, "http": {
                 "allowed_hosts": ["a.example", "b.example"], "smaller_stores": False}})
         self.assertEqual(self.members("id"), ids)
         self.assertFalse(set(self.members("peer")) & set(addresses))
-        self.assertRegex(release.pods[0].container.run("kvnode", "--print-config"),
-                         r'(?s)"db.shop".*"b.example".*smaller_stores = false.*max_hints = 2000000')
+        self.assertRegex(self.pod("db-0").container.run("kvnode", "--print-config"),
+                         f'(?s)"db.{self.namespace.name}".*"b.example".*smaller_stores = false.*max_hints = 2000000')
 
         with self.load():
-            shutil.rmtree(release.delete(0, crash=True).volume("data"))
-            hook = release.pods[1].pre_stop()
+            self.namespace.crash("db-0")
+            second = self.pod("db-1")
+            self.kubectl("delete", "pod/db-1", "--wait=false")
+            harness.wait_until(lambda: "starling-pod:" in second.log(), "the hook says why it waits")
             harness.elapse(3, "the hook must hold the second pod while the first is down")
-            self.assertIsNone(hook.poll())
-            release.wait_until_ready()
-            release.apply()
-            self.assertEqual(hook.wait(harness.PATIENCE), 0)
-        self.assertEqual(self.members(), ["db-0", "db-1", "db-2"])
+            self.kubectl("delete", "pvc/data-db-0", "pod/db-0")
+            self.assertTrue(second.probe("readiness"))
+            self.namespace.held.clear()
+            self.expect_members(3)
         self.assertEqual(len(set(self.members("id")) - set(ids)), 1)
 
-        for ordinal in (1, 2):
-            release.delete(ordinal, crash=True)
-        release.wait_until(lambda: not release.pods[0].ready, "the last pod is unready")
-        self.wait_until(lambda: release.pods[0].probe("liveness") and release.pods[0].probe("startup"))
-        release.delete(0, crash=True)
-        release.apply()
+        self.namespace.crash("db-1", "db-2")
+        last = self.pod("db-0")
+        harness.wait_until(lambda: not last.ready, "the last pod is unready")
+        harness.wait_until(lambda: last.probe("liveness") and last.probe("startup"))
+        self.namespace.crash("db-0")
+        self.namespace.held.clear()
+        self.release.wait_until_ready(3)
         self.expect_data()
 
-    def test_scaling(self) -> None:
+    def test_scaling_by_helm(self) -> None:
         self.install()
-        first = self.release.pods[0]
+        first = self.pod("db-0")
         with self.load():
             for nodes in (5, 3, 4):  # db-3 returns with the volume that it left with
-                self.release.apply(nodes=nodes)
-                self.assertEqual(self.members(), [f"db-{i}" for i in range(nodes)])
-        self.assertIs(self.release.pods[0], first)
-        with self.assertRaisesRegex(AssertionError, "each key has 3 replicas"):
-            self.release.apply(nodes=2)
-        for ordinal in range(3):
-            self.release.delete(ordinal, crash=True)
-        with self.assertRaisesRegex(AssertionError, "Repair the cluster first"):
-            self.release.apply(nodes=3)
+                self.release.upgrade(nodes=nodes)
+                self.assertEqual(sum(member["in_ring"] for member in self.ring()["members"]), nodes)
+                self.expect_members(nodes)
+        self.assertIs(self.pod("db-0"), first)
+        self.expect_refusal("each key has 3 replicas", nodes=2)
+        self.namespace.crash("db-0", "db-1", "db-2")
+        harness.wait_until(lambda: not self.pod("db-3").ready, "the last pod is unready")
+        self.expect_refusal("Repair the cluster first", nodes=3)
+
+    def test_scaling_by_apply_with_and_without_pruning(self) -> None:
+        self.namespace.add_machines("aaaa")
+        self.release.sync(nodes=4)
+        self.expect_members(4)
+        first = self.pod("db-0")
+        with self.load():
+            for nodes, prune in ((3, False), (4, False), (3, True), (4, True)):
+                self.release.sync(prune, nodes=nodes)
+                self.expect_members(nodes)
+        self.assertIs(self.pod("db-0"), first)
+        self.kubectl("delete", "--filename=-", "--wait=false", stdin=self.release.template(nodes=4))
+        self.release.wait_until_gone()
+
+    def test_the_release_0_5_0_upgrades_in_place(self) -> None:
+        found = subprocess.run([sys.executable, SOURCE / "tests/released/programs.py"], stdout=subprocess.PIPE,
+                               text=True, env={**os.environ, "RELEASE": "795c022"})
+        if found.returncode == 77:
+            self.skipTest(found.stdout)
+        found.check_returncode()
+        programs = pathlib.Path(found.stdout.strip())
+        # The archive is `git archive 795c022 configs/helm configs/container`, which a shallow clone cannot make.
+        execute("tar", "-xf", SOURCE / "tests/system/containers/configs-0.5.0.tar.xz", "-C", self.root)
+        self.namespace.images["starling:0.5.0"] = Image(self.root / "configs/container", programs / "kvnode",
+                                                        programs / "kvcli")
+        self.namespace.add_claim("backups")
+        self.install("abc", chart=self.root / "configs/helm/starling", zones={"enabled": True},
+                     backup={"claim": "backups"}, settings={"handoff": {"max_hints": 12345}})
+        ids = self.members("id")
+        self.assertEqual(self.members("release"), ["0.5.0"] * 3)
+        with self.load():
+            self.expect_refusal("0.5.0", nodes=4)
+            self.release.upgrade()
+            self.kvcli("cluster", "upgrade", "finish", "--yes")
+            self.expect_members(3)
+        self.assertEqual(self.members("id"), ids)
+        self.assertEqual(self.members("release"), [version()] * 3)
+        self.assertIn("max_hints = 12345", self.pod("db-0").container.run("kvnode", "--print-config"))
+        self.release.run_backup_job()
+
+
+class Mistakes(story.Story):
+    def test_the_check_refuses_harm_but_no_repair(self) -> None:
+        namespace = self.namespace
+        self.add_key("other-key")
+        self.install(nodes=4)
+        healthy = self.pod("db-1")
+        with self.load():
+            self.expect_refusal("KVNODE_LOG_LEVL", settings={"log": {"levl": "info"}})
+            self.expect_refusal("keySecret", keySecret="other-key")
+            self.expect_refusal(r"tls\.(crt|key)", tls={"secret": "other-key"})
+            self.expect_refusal("fullnameOverride", fullnameOverride="renamed")
+            namespace.jobs_have_api = False
+            self.expect_refusal("StatefulSet cannot be read", nodes=3)
+            namespace.jobs_have_api, namespace.jobs_have_dns = True, False
+            self.expect_refusal("DNS", nodes=3)
+            namespace.jobs_have_dns = True
+
+            self.release.upgrade("--wait=hookOnly", resources={"requests": {"cpu": "1000"}})
+            harness.wait_until(lambda: "db-3" not in namespace.pods(), "the rollout is stuck, since no machine fits")
+            self.release.roll_back(1)
+            self.expect_members(4)
+
+            namespace.crash("db-0")
+            self.expect_refusal("cannot safely stop", settings={"log": {"level": "debug"}})
+            namespace.held.clear()
+            self.expect_members(4)
+        self.assertIs(self.pod("db-1"), healthy)
+
+    def test_reinstalling_with_fewer_nodes_and_then_without_the_volumes(self) -> None:
+        self.install(nodes=5)
+        with self.load():
+            cluster = self.ring()["cluster_id"]
+        self.release.uninstall()
+        self.release.wait_until_gone()
+        with self.assertRaisesRegex(AssertionError, "deadline exceeded"):
+            self.release.install("--timeout=15s", nodes=3)
+        harness.wait_until(lambda: "scale back up" in self.pod("db-0").container.attempt("kvcli", "status").stdout,
+                           "the status says how to undo it", every=1, tolerate=LookupError)
+        self.assertFalse(self.pod("db-reconciler-0").probe("readiness"))
+        self.release.upgrade(nodes=5)
+        self.expect_members(5)
+        self.expect_data()
+
+        # A majority of the old cluster still runs, under the same DNS name, when the new db-0 starts.
+        self.namespace.lingering = {"db-1", "db-2", "db-3", "db-4"}
+        self.release.uninstall()
+        self.kubectl("delete", "pvc", "--all", "--wait=false")
+        harness.wait_until(lambda: "db-0" not in self.namespace.pods(), "the old db-0 has stopped")
+        self.release.install("--wait=hookOnly")
+        harness.wait_until(lambda: "its cluster.installation is" in self.pod("db-0").log(),
+                           "the new pod has met the old cluster", tolerate=KeyError)
+        self.namespace.lingering.clear()
+        self.expect_members(3)
+        self.assertNotEqual(self.ring()["cluster_id"], cluster)
+        self.assertEqual(self.kvcli("list"), "")
 
     def back_up(self) -> list[pathlib.Path]:
-        self.release.run(self.release.all("CronJob")[0]["spec"]["jobTemplate"])
-        return sorted(self.root.glob("backups/*/backup-*"))
+        self.release.run_backup_job()
+        return sorted(self.namespace.storage.claimed("backups").glob("*/backup-*"))
 
     def test_backups_outlive_the_cluster(self) -> None:
-        self.install(backup={"claim": "backups", "keep": 1, "increments": 1})
+        backup = {"claim": "backups", "keep": 1, "increments": 1}
+        self.namespace.add_claim("backups")
+        self.install(backup=backup)
         with self.load():
             self.assertEqual([len(self.back_up()) for _ in range(3)], [1, 2, 1])
         _, newest = self.back_up()
         self.release.uninstall()
-        for data in self.root.glob("data-*"):
-            shutil.rmtree(data)
-        self.release.apply(nodes=1)
+        self.kubectl("delete", "pvc", "--selector=app.kubernetes.io/instance=db")
+        self.release.install(nodes=1, backup=backup)
         self.assertIn(newest, self.back_up())
-        job = self.release.all("CronJob")[0]["spec"]["jobTemplate"]
-        job["spec"]["template"]["spec"]["containers"][0]["args"] = [
-            "kvcli", "restore", f"/backup/{newest.parent.name}/{newest.name}"]
-        self.release.run(job)
+        restore = ("kvcli", "restore", f"/backup/{newest.parent.name}/{newest.name}")
+        self.release.run_backup_job(*restore)
         self.expect_data()
         self.kvcli("put", "mistake", "value")
-        job["spec"]["template"]["spec"]["containers"][0]["args"] += ["--bucket", "", "--exact", "--yes"]
-        self.release.run(job)
+        self.release.run_backup_job(*restore, "--bucket", "", "--exact", "--yes")
         self.expect_data()
-        self.release.delete(0)  # a lone node does not wait for a safe moment
+        # A lone node does not wait for a safe moment.
+        self.kubectl("delete", "pod/db-0", f"--timeout={harness.PATIENCE}s")
 
-    def test_zones_come_from_the_machines(self) -> None:
-        account, key = container.volume(self.root / "account"), self.root / "api.key"
-        (account / "token").write_text("secret")
-        execute("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=api", "-keyout", key,
-                "-addext", f"subjectAltName=IP:{network.GATEWAY}", "-out", account / "ca.crt")
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(account / "ca.crt", key)
-        with http.server.HTTPServer((network.GATEWAY, 443), KubernetesNodes) as api:
-            api.socket = tls.wrap_socket(api.socket, server_side=True)
-            threading.Thread(target=api.serve_forever, daemon=True).start()
-            self.release.apply(nodes=4, zones={"enabled": True})
-            api.shutdown()
-        self.assertEqual(self.members("zone"), list("aabc"))
-        with self.assertRaisesRegex(AssertionError, "fewer zones"):
-            self.release.apply(nodes=3)
+
+class Placement(story.Story):
+    def expect_replicas_on_three_machines(self) -> None:
+        ring = self.ring()
+        for replicas in ring["assignment"]:
+            self.assertEqual(len({self.pod(ring["members"][i]["name"]).spec["nodeName"] for i in replicas}), 3)
+
+    def test_two_pods_on_a_machine_and_kubectl_scale(self) -> None:
+        self.install("aaa", onePodPerMachine=False, resources={"requests": {"cpu": "3"}}, nodes=5)  # two fit on each
+        self.expect_replicas_on_three_machines()
+        with self.load():
+            for nodes in (6, 5):
+                self.kubectl("scale", "statefulset/db", f"--replicas={nodes}")
+                self.expect_members(nodes)
+                self.expect_replicas_on_three_machines()
+
+    def test_zones_come_from_the_machines_and_survive_a_drain(self) -> None:
+        self.install("aab", zones={"enabled": True})
+        self.namespace.add_machines("cc")
+        self.release.upgrade(nodes=4)
+        self.assertCountEqual(self.members("zone"), "aabc")
+        self.expect_refusal("fewer zones", nodes=3)
+
+        (self.root / "ca.pem").write_text(self.kvcli("security", "ca"))
+        machine = self.pod("db-3").spec["nodeName"]
+        with self.load():
+            self.kubectl("drain", machine)
+            self.expect_members(4)
+        self.assertNotEqual(self.pod("db-3").spec["nodeName"], machine)
+        self.assertCountEqual(self.members("zone"), "aabc")
+        self.https("db-3", "readyz", "--cacert", self.root / "ca.pem")  # although its address is new
+
+    def https(self, pod: str, path: str, *flags: object) -> str:
+        """Sends a request for the Service's name to a pod."""
+        return execute("curl", "-fsS", "--noproxy", "*", "--connect-to", f"::{self.pod(pod).host.endpoint(4703)}",
+                       *flags, f"https://db:4703/{path}")
+
+    def test_own_certificates(self) -> None:
+        server, server_key, client, client_key = (self.root / f for f in ("tls.crt", "tls.key", "ca.crt", "ca.key"))
+        self_signed(server, server_key, "db", "DNS:db")
+        self_signed(client, client_key, "shop", "DNS:shop")
+        self.namespace.add_secret("server", server, server_key)
+        self.namespace.add_secret("clients", client)
+        self.install(nodes=1, tls={"secret": "server", "clientCaSecret": "clients"})
+        with self.load():
+            value = self.https("db-0", "v1/kv/key0", "--cacert", server, "--cert", client, "--key", client_key)
+        self.assertEqual(value, "value")
+
+    def test_ipv6_pods_are_scaled_too_far_and_back(self) -> None:
+        if not succeeds("ip", "addr", "add", f"{network.IPV6[1]}/64", "dev", "hub", "nodad"):
+            self.skipTest("this kernel has no IPv6")
+        self.namespace.subnet = network.IPV6
+        self.install(redis=True)
+        surplus = self.pod("db-2")
+        with self.load():
+            self.kubectl("scale", "statefulset/db", "--replicas=2")
+            harness.wait_until(lambda: "each key has 3 replicas" in surplus.log(), "the hook says why it waits")
+            self.assertTrue(surplus.probe("readiness"))
+            self.assertFalse(self.pod("db-reconciler-0").probe("readiness"))
+            self.kubectl("scale", "statefulset/db", "--replicas=3")
+            self.expect_members(3)
+        self.assertEqual(self.members("peer"), [self.pod(f"db-{i}").host.endpoint(4702) for i in range(3)])
 
 
 if __name__ == "__main__":
-    network.main(f"'{HELM}' version", *container.NEEDS)
+    story.main()

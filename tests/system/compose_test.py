@@ -12,31 +12,35 @@ from chaos.programs import execute, program, version
 from containers import network
 from containers.container import CONFIGS, IMAGE, NEEDS, Container, volume
 
-SERVICES = yaml.safe_load((CONFIGS / "compose.yaml").read_text())["services"]
+COMPOSE = yaml.safe_load((CONFIGS / "compose.yaml").read_text())
+SERVICES = COMPOSE["services"]
 HEALTH_CHECK = json.loads(IMAGE["HEALTHCHECK"].partition("CMD")[2])
 
 
 class Compose(harness.SystemTest):
     def up(self) -> list[Container]:
-        """Starts all services at new addresses, and returns the nodes when they are healthy."""
+        """Acts like `up --wait`, at new addresses. Returns the services that must keep running."""
         hosts = {name: network.Host(self.root) for name in SERVICES}
-        nodes = []
+        running = {}
         for name, service in SERVICES.items():
             self.assertIn(f"starling:{version()}", service["image"])
             hosts[name].resolve([(other, host.address) for other, host in hosts.items()])
             mounts = {entry.split(":")[1]: volume(self.root / entry.split(":")[0]) for entry in service["volumes"]}
-            started = Container(hosts[name], name, service.get("environment", {}), mounts, service.get("command"))
+            started = Container(hosts[name], name, service.get("environment", {}), mounts,
+                                IMAGE.command(service.get("command")))
             self.addCleanup(started.stop, crash=True)
-            if "restart" in service:
-                nodes.append(started)
+            if name in SERVICES["db-1"]["depends_on"]:
+                self.assertEqual(started.process.wait(harness.PATIENCE), 0, started.log())
             else:
-                self.assertEqual(started.process.wait(harness.PATIENCE), 0, started.log.read_text())
-        for node in nodes:
-            self.wait_until(lambda: node.run(*HEALTH_CHECK), tolerate=AssertionError)
-        return nodes
+                running[name] = started
+        for name, started in running.items():
+            _, *check = SERVICES[name].get("healthcheck", {}).get("test", ["CMD", *HEALTH_CHECK])
+            self.wait_until(lambda: started.attempt(*check).returncode == 0, f"{name} is healthy")
+        self.assertTrue(all(started.runs() for started in running.values()))
+        return list(running.values())
 
     def test_a_secured_cluster_survives_down_and_up_with_a_volume_lost(self) -> None:
-        nodes = self.up()
+        *nodes, assemble = self.up()
         nodes[0].run("kvcli", "-w", "all", "put", "greeting", "hello")
         with self.assertRaisesRegex(AssertionError, "exits with 7"):
             nodes[0].run("env", "-u", "STARLING_CLUSTER_KEY", "kvcli", "get", "greeting")
@@ -44,24 +48,38 @@ class Compose(harness.SystemTest):
         for as_guest in (("env", "STARLING_LOGIN=guest.login", "kvcli"), ("kvcli", "--login", "guest.login")):
             with self.assertRaisesRegex(AssertionError, "exits with 7"):
                 nodes[0].run(*as_guest, "get", "greeting")
+        assemble.stop()
         self.assertEqual([node.stop() for node in nodes], [0, 0, 0])
         shutil.rmtree(self.root / "db-1")
         nodes = self.up()
         self.assertEqual(nodes[0].run("kvcli", "-r", "all", "get", "greeting").strip(), "hello")
-        self.assertNotIn("did not end cleanly", nodes[1].log.read_text())
+        self.assertNotIn("did not end cleanly", nodes[1].log())
 
     def test_the_image_is_open_only_on_request_and_healthy_only_in_a_cluster(self) -> None:
         host, mounts = network.Host(self.root), {IMAGE["VOLUME"]: volume(self.root / "data")}
-        self.assertEqual(Container(host, "closed", {}, mounts, None).process.wait(harness.PATIENCE), 2)
+        self.assertEqual(Container(host, "closed", {}, mounts, IMAGE.command()).process.wait(harness.PATIENCE), 2)
         node = Container(host, "open", {"KVNODE_LISTEN_INSECURE": "true", "KVNODE_CLUSTER_INIT": "false",
-                                        "KVNODE_LISTEN_HTTP": "0.0.0.0:8080", "KVNODE_SEEDS": "a:1"}, mounts, None)
+                                        "KVNODE_LISTEN_HTTP": "0.0.0.0:8080", "KVNODE_SEEDS": "a:1"},
+                         mounts, IMAGE.command())
         self.addCleanup(node.stop)
-        self.wait_until(lambda: "listens for clients" in node.log.read_text())
-        self.assertIn("KVNODE_SEEDS is not a setting", node.log.read_text())
+        self.wait_until(lambda: "listens for clients" in node.log())
+        self.assertIn("KVNODE_SEEDS is not a setting", node.log())
         with self.assertRaisesRegex(AssertionError, "(?s)exits with 1.*503"):
             node.run(*HEALTH_CHECK)
         node.run("kvcli", "cluster", "init", f"{host.address}:4702")
         self.wait_until(lambda: node.run(*HEALTH_CHECK), tolerate=AssertionError)
+
+    def test_flags_reach_the_node_and_the_health_check(self) -> None:
+        node = Container(network.Host(self.root), "flags", {}, {IMAGE["VOLUME"]: volume(self.root / "data")},
+                         IMAGE.command(["--listen.insecure=true", "--listen.http", "0.0.0.0:8080"]))
+        self.wait_until(lambda: node.run(*HEALTH_CHECK), node.log, tolerate=AssertionError)
+        node.run("curl", "-f", "http://127.0.0.1:8080/readyz")
+        self.assertEqual(node.stop(), 0)
+
+    def test_the_project_has_a_name_and_builds_the_image(self) -> None:
+        self.assertEqual(COMPOSE["name"], "starling")
+        build, = (service["build"] for service in SERVICES.values() if "build" in service)
+        self.assertTrue((CONFIGS / build["context"] / build["dockerfile"]).samefile(CONFIGS / "Containerfile"))
 
     def test_the_scripts_pass_shellcheck(self) -> None:
         subprocess.run(["shellcheck", *(CONFIGS / "bin").iterdir()], check=True)
