@@ -228,6 +228,23 @@ TEST_CASE("agreement: two rings stop all changes until the operator has chosen o
   }
 }
 
+// The two running nodes are a majority, and neither has a trace of the removal.
+TEST_CASE("agreement: a removed user stays out after a rollback that nobody witnessed" * doctest::should_fail()) {
+  AgreementScene scene;
+  const ring::User ann{.name = "ann", .token = hash_token("ann")};
+  scene.succeeds(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::add, .user = ann}});
+  scene.snapshots[1] = scene.world.host(1).disk().copy();
+  Host& absent = scene.world.host(2);
+  absent.kill();
+  scene.succeeds(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::remove, .user = ann}});
+  scene.world.host(0).kill();
+  scene.roll_back(1, false);
+  absent.config().users_stale_after = 10s;
+  absent.start();
+  scene.world.run_for(30s);
+  CHECK((absent.policy()->find("ann") == nullptr || !absent.check_users()));
+}
+
 TEST_CASE("agreement: values that were written under two rings reach every replica once the operator has chosen") {
   for (const HostIndex kept : {0, 2}) {
     CAPTURE(kept);
