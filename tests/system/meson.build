@@ -29,7 +29,7 @@ deep_system_test = {
 }
 long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
 foreach priority, subjects : {
-  '2': ['package', 'chaos', 'chaos_checked', 'chart', 'library'],
+  '2': ['package', 'chaos', 'chaos_checked', 'library'],
   '1': ['change_commands', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
         'ring_change', 'security'],
   '0': ['access', 'addresses', 'applications', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption',
@@ -72,3 +72,6 @@ endforeach
 test('same trace with both compilers', find_program('same_trace'), depends: kvsim, kwargs: sanitized_test)
 test('fuzzers on new inputs', find_program('../../tools/fuzz'), args: ['--unoptimised', '--time', '3'], is_parallel: false,
   kwargs: sanitized_test)
+
+test('system chart', python, args: files('chart_test.py'), priority: 3,
+  kwargs: long_system_test + {'env': system_env + {'PREPARE': 'RELEASE=795c022 tests/released/programs.py'}})

@@ -24,7 +24,7 @@ class Town : public Calendar {
     Address address;
     std::map<std::string, Bytes> records;  ///< the disk
     std::unique_ptr<Founding> founding;    ///< nothing while it is down
-    Joiners joiners;
+    Joiners joiners{""};
     std::uint64_t life{};
     std::vector<port::ClientReply> replies;
     std::vector<std::string> log{};  ///< what is worth a line
@@ -75,7 +75,7 @@ class Town : public Calendar {
 
   void crash(std::size_t house) {
     houses_[house].founding.reset();
-    houses_[house].joiners = {};
+    houses_[house].joiners = Joiners();
     ++houses_[house].life;
   }
 
