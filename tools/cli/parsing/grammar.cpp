@@ -142,6 +142,7 @@ constexpr std::pair<std::string_view, std::string_view> command_examples[]{
     {"cluster init", "cluster init 10.0.0.1:4702 10.0.0.2:4702 10.0.0.3:4702"},
     {"cluster status", "cluster status --wait"},
     {"cluster can-stop", "cluster can-stop node2 --wait"},
+    {"cluster reconcile", "cluster reconcile node1 node2 node3 --wait"},
     {"cluster plan", "cluster plan --join node4 node5"},
     {"cluster join", "cluster join node4 --dry-run"},
     {"cluster join", "cluster join node4 --wait"},
