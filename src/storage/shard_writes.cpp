@@ -76,6 +76,17 @@ bool replaces_all(const causal::Object& incoming, const causal::Object& stored, 
   return std::ranges::any_of(incoming.siblings, is_new) && std::ranges::all_of(stored.siblings, goes);
 }
 
+/// Returns the tombstones whose loss in a merge could hide a change from a watch, because the sender may have reaped
+/// them. A retry record that gives way to a new write is none of them.
+std::vector<causal::Dot> deletes_at_risk(const causal::Object& stored, const causal::Object& incoming) {
+  const bool brings_write =
+      std::ranges::any_of(incoming.siblings, [&](const auto& one) { return stored.find(one.dot) == nullptr; });
+  std::vector<causal::Dot> dots;
+  for (const causal::Sibling& sibling : stored.siblings)
+    if (sibling.tombstone && !(brings_write && causal::is_retry_record(sibling))) dots.push_back(sibling.dot);
+  return dots;
+}
+
 }  // namespace
 
 bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
@@ -272,9 +283,15 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
   const bool confirms_deadlines = !unread_.contains(partition) && !has_unseen_touch(stored, object.context);
+  const auto deletes = ring::is_item(key.kind) ? deletes_at_risk(stored, object) : std::vector<causal::Dot>();
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   const bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
+  for (const causal::Dot dot : deletes)
+    if (causal::VersionVector gone; outcome.filled.find(dot) == nullptr) {
+      gone.advance(dot);
+      reaped_items_.raise(partition, gone);
+    }
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
                      .confirms_deadlines = confirms_deadlines};

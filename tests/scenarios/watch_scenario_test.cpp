@@ -116,6 +116,22 @@ TEST_CASE("watches: a position expires only once no replica can name its reaped 
   CHECK(scene.restarts.contains("reaped"));
 }
 
+TEST_CASE("watches: a tombstone that a merge removes counts as reaped") {
+  WatchScene scene(1);
+  const ring::Key key = WatchScene::item("k");
+  const auto put = scene.ask<port::PutReply>(port::PutRequest{.key = key, .value = "v"});
+  scene.check_copy();
+  scene.ask<port::PutReply>(port::PutRequest{.key = key, .tombstone = true, .context = put.context});
+  // As read repair sends it, from a replica that has just reaped.
+  Disk& disk = scene.world.host(0).disk();
+  causal::Object reaped = std::get<storage::GetAnswer>(disk.look(storage::Get{{}, key}).value()).object;
+  reaped.siblings.clear();
+  disk.submit({}, storage::Merge{{}, key, causal::encode(reaped)});
+  scene.world.run_for(10ms);
+  scene.restart_all();
+  scene.check_copy();
+}
+
 TEST_CASE("watches: a new replica knows what its source had reaped, and no more") {
   WatchScene scene(2, 1);
   scene.append(600);
