@@ -353,7 +353,7 @@ class OneNode(harness.SystemTest):
             self.assertEqual((done.returncode, done.stdout), (code, stored))
             self.assertIn(b"save", done.stderr.lower())
         done = self.cli.run("shell", stdin=b'put k "open\nexists k\n')
-        self.assertIn(b"no other", done.stderr)
+        self.assertIn(b'the closing " is missing', done.stderr)
         self.assertEqual(done.stdout, b"false\n")
 
     def test_the_example_program_does_what_it_says(self):
