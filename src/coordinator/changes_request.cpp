@@ -82,6 +82,15 @@ Result<> ChangesRequest::check_position(const Survey& survey, const Step& step) 
   const bool may_be_elsewhere = survey.replicas < round().asking.replicas().size() &&
                                 (before.version == now.version || !ring.policy().item_registers);
   if (!holds_all && !may_be_elsewhere) return expired("the replicas lack writes that they had, as after a rollback");
+  // If that replica stays down, queries lack its writes, and so must the copy. A restart should take less time.
+  constexpr std::uint64_t missing_ms_max = 30'000;
+  const WallTime time = step.view.time.earliest;
+  if (holds_all)
+    at.missing_since = {};
+  else if (at.missing_since.unix_ms == 0 || time.unix_ms < at.missing_since.unix_ms)
+    at.missing_since = time;
+  else if (time.unix_ms - at.missing_since.unix_ms > missing_ms_max)
+    return expired("it may have delivered writes whose only replica is down");
   // A tombstone is reaped after all replicas have seen it, so any one that remembers it will do.
   if (!at.first_pass && std::ranges::all_of(survey.pages, &storage::ScanAnswer::lacks_deletes))
     return expired("items may have been deleted since its position, and their tombstones are reaped");

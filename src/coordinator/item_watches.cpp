@@ -101,6 +101,7 @@ void ItemWatches::join_idle_group(const Key& key, Instant now) {
     if (!waits_unchanged(idle, now) || shared.history != own->state.position.history) return;
     shared.covered = shared.covered.intersection(own->state.position.covered);
     shared.add_known(own->state.position.known);
+    if (shared.missing_since.unix_ms == 0) shared.missing_since = own->state.position.missing_since;
     idle->state.request.position = own->state.request.position;
   }
   Schedule::Group group = schedule_.take(key);

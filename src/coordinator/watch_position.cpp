@@ -50,6 +50,7 @@ Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const 
     out.varint(history->version.value);
     out.sized_bytes(causal::encode(position.covered.covers(position.known) ? causal::Seen() : position.known));
     out.byte(position.is_behind ? 1 : 0);
+    out.varint(position.missing_since.unix_ms);
   }
   const Bytes body = std::move(out).take();
   const Mac mac = position_mac(body, range, secret);
@@ -82,6 +83,7 @@ Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& ra
     position.history = WatchPosition::History{{in.varint()}, in.byte() != 0, {in.varint()}};
     auto known = causal::decode_seen(in.sized_bytes());
     position.is_behind = in.byte() != 0;
+    position.missing_since = {in.varint()};
     if (!known || !in.finished()) return foreign();
     position.known = *std::move(known);
   }

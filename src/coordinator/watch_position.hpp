@@ -4,6 +4,7 @@
 
 #include "base/error.hpp"
 #include "base/hash.hpp"
+#include "base/time.hpp"
 #include "causal/seen.hpp"
 #include "ring/item.hpp"
 
@@ -29,8 +30,9 @@ struct WatchPosition {
   bool first_pass = true;  ///< the consumer knows no item beyond `reached`, so it need not hear of deletes
   /// Unset until the upgrade from 0.5.0 is finished. Such a position has that release's form, which ends here.
   std::optional<History> history{};
-  causal::Seen known{};  ///< all that the consumer may have heard of. If one is lost, its copy may be wrong
-  bool is_behind{};      ///< the consumer was told of more, and waits to hear that it has caught up
+  causal::Seen known{};      ///< all that the consumer may have heard of. If one is lost, its copy may be wrong
+  bool is_behind{};          ///< the consumer was told of more, and waits to hear that it has caught up
+  WallTime missing_since{};  ///< no read has found all of `known` since then; 0: the last one has
 
   void add_known(const causal::Seen& dots);
   /// Records a page that has delivered these dots, up to a sort key. An empty one ends the pass.

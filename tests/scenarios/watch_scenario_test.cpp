@@ -184,9 +184,12 @@ TEST_CASE("watches: a position expires if the only copy of a delivered write is 
   scene.world.run_for(1s);
   scene.poll(0, 1);
   CHECK(scene.restarts.empty());  // the write may yet return
-  host.disk().restore(snapshot);
-  host.start();
-  REQUIRE(scene.all_well(90s));
+  SUBCASE("its node stays down") { scene.world.run_for(40s); }
+  SUBCASE("its node returns without it") {
+    host.disk().restore(snapshot);
+    host.start();
+    REQUIRE(scene.all_well(90s));
+  }
   scene.check_copy(1);
   CHECK(scene.copy.size() == 2);
 }
