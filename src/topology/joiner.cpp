@@ -127,11 +127,12 @@ void Joiner::tell_unfounded(Instant now, port::Outbox& out) {
 void Joiner::on_welcome(NodeId from, const wire::JoinWelcome& welcome, port::Outbox& out) {
   if (!asking()) return;
   const bool is_foreign = welcome.installation != config_.installation;
-  held_ = is_foreign ? fmt::format(
-                           "this node does not join the cluster at its seeds, because {}: stop those nodes, or "
-                           "correct the setting",
-                           other_installation(welcome.installation, config_.installation))
-                     : welcome.held;
+  held_ = welcome.held;
+  if (is_foreign)
+    held_ = fmt::format(
+        "this node does not join: the members at its seeds have cluster.installation \"{}\", and it has \"{}\". "
+        "Correct its setting or seeds, unless those members are an earlier installation that is shutting down",
+        welcome.installation, config_.installation);
   if (!held_.empty() && std::exchange(held_logged_, held_) != held_)
     out.notice(port::NoticeKind::join_refused, port::Severity::warning, {}, held_);
   if (is_foreign) return;

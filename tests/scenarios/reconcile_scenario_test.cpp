@@ -83,6 +83,7 @@ TEST_CASE("reconcile: nobody leaves for a misspelt name, or if keys would lose a
   fleet.reach({0, 1, 2, 3});
   const Epoch before = newest_ring(fleet.world)->epoch();
   CHECK(fleet.repeat({0, 1, 2, 33}).message.contains("'n33'"));
+  CHECK(fleet.repeat({0, 1, 2, 2}).message.contains("twice"));
   CHECK(fleet.repeat({0, 1}).message.contains("cluster replicas 2"));
   CHECK(fleet.repeat({0, 1, 3}).message.contains("fewer zones"));
   fleet.options.keep_surplus = true;

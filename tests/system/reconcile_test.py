@@ -31,7 +31,7 @@ class Reconcile(harness.SystemTest):
 
         self.reconcile("a,b,c", "--wait", "--installation", "shop")
         self.wait_until(lambda: not self.nodes[3].runs())
-        self.assertIn("no node called 'd'", self.reconcile("a,b,c,d", code=5))
+        self.assertIn("'d' asks to join", self.reconcile("a,b,c,d", code=5))
         self.nodes[3].start()
         self.reconcile("a,b,c,d", "--wait")
         for key in range(50):

@@ -26,7 +26,8 @@ class Planner {
     for (const port::NodeName& name : request.nodes) {
       const std::vector<NodeId> meant = find_nodes(name, known);
       const auto joiner = std::ranges::find_first_of(joiners_, meant, {}, &wire::JoinAsk::node);
-      wanted.insert(meant.begin(), meant.end());
+      for (const NodeId node : meant)
+        if (!wanted.insert(node).second) named_twice_ = name.words;
       // A joiner with the name of a member takes over from it, which needs no order.
       if (std::ranges::any_of(meant, [&](NodeId node) { return ring_.find(node) != nullptr; })) continue;
       if (joiner != joiners_.end() && topology::may_join(*joiner, ring_))
@@ -40,6 +41,8 @@ class Planner {
   }
 
   ReconcileStep plan() const {
+    if (!named_twice_.empty())
+      return blocked("'" + named_twice_ + "' is named twice, perhaps in place of another node");
     for (const auto rule : {&Planner::check_knowledge, &Planner::follow_change, &Planner::join, &Planner::leave,
                             &Planner::await_others, &Planner::record_machines})
       if (Step step = (this->*rule)()) return step->reply.changed || !is_degraded() ? *std::move(step) : degraded();
@@ -129,8 +132,8 @@ class Planner {
     if (!intent.empty() && held.empty()) return begin(std::move(intent), announce("add " + names(candidates_)));
     if (!missing_.empty())
       return waiting(
-          fmt::format("no node called {} asks to join: check that it runs, that its seeds lead to this "
-                      "cluster, and that it is in no other",
+          fmt::format("no node with the name or peer address {} asks to join: start it, with seeds in this cluster and "
+                      "the same cluster.installation, and check that it is in no other cluster",
                       listed(missing_)));
     return held.empty() ? Step() : blocked(topology::as_message(held.front().problem));
   }
@@ -199,6 +202,7 @@ class Planner {
   std::vector<wire::JoinAsk> joiners_ = cluster_.joiners.waiting(ring_, now_);
   std::set<NodeId> candidates_;       ///< wanted, and asking to join
   std::vector<std::string> missing_;  ///< wanted, and neither members nor asking
+  std::string named_twice_;
   std::vector<NodeId> surplus_, surplus_down_;
 };
 

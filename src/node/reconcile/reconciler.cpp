@@ -27,7 +27,7 @@ Result<std::vector<Address>> founding_peers(const Rooms& rooms, const port::Chan
       return fail(
           ErrorCode::not_ready,
           fmt::format("a cluster is created once all its nodes have answered that they are in none, and no node "
-                      "called '{}' has: check that it runs, and has the others as seeds",
+                      "called '{}' has: check that it runs, with the others as seeds and the same cluster.installation",
                       name.words));
     peers.push_back(std::ranges::find(known, *node, &Named::node)->peer);
   }

@@ -68,7 +68,10 @@ ExitCode reconcile(Session& session, api::Client&, const ReconcileArguments& arg
     if (const std::string text = step_text(result); std::exchange(last, text) != text) say(text);
     std::this_thread::sleep_for(std::chrono::milliseconds(ends_waiting(result) ? 5000 : 700));
   }
-  if (!result) return report(result.error());
+  if (!result) {
+    say(step_text(result));
+    return exit_code_of(result.error());
+  }
 
   if (session.settings.format == Format::json)
     print_json(json_of(*result));
