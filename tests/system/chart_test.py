@@ -135,6 +135,10 @@ class Mistakes(story.Story):
         self.install(nodes=5)
         with self.load():
             cluster = self.ring()["cluster_id"]
+        self.kubectl("scale", "statefulset/db", "--replicas=0")
+        harness.wait_until(lambda: not self.release.nodes(), "all nodes have stopped")
+        self.assertRaisesRegex(AssertionError, "pre-upgrade", self.release.upgrade, "--force-conflicts", nodes=3)
+        self.kubectl("delete", "job/db-prepare")
         self.release.uninstall()
         self.release.wait_until_gone()
         with self.assertRaisesRegex(AssertionError, "deadline exceeded"):
@@ -152,7 +156,7 @@ class Mistakes(story.Story):
         self.kubectl("delete", "pvc", "--all", "--wait=false")
         harness.wait_until(lambda: "db-0" not in self.namespace.pods(), "the old db-0 has stopped")
         self.release.install("--wait=hookOnly")
-        harness.wait_until(lambda: "its cluster.installation is" in self.pod("db-0").log(),
+        harness.wait_until(lambda: "have cluster.installation" in self.pod("db-0").log(),
                            "the new pod has met the old cluster", tolerate=KeyError)
         self.namespace.lingering.clear()
         self.expect_members(3)
