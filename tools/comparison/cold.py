@@ -61,8 +61,7 @@ class ColdRun:
         return report
 
     def bench(self, workload: str, *words: object) -> Report:
-        return self.checked(run_bench(self.cluster, self.keys, workload, "--value-size", VALUE_BYTES,
-                                      "--seed", next(self.seeds), *words))
+        return self.report_of(self.launch(self.keys, workload, "--closed", "--value-size", VALUE_BYTES, *words))
 
     def launch(self, keys: int, workload: str, *words: object, **options: object) -> subprocess.Popen[str]:
         return bench(self.cluster, keys, "--workload", workload, "--seed", next(self.seeds), *words, **options)
