@@ -149,6 +149,32 @@ TEST_CASE("without being told of a loss a replica takes what it has lost for rep
   CHECK(missing == keys - saved->rows);
 }
 
+// A row stores only the part of its context that its partition's `seen` does not imply.
+TEST_CASE("a row still replaces another replica's write after its partition's state is lost" * doctest::should_fail()) {
+  const ring::Key key = script_key(0);
+  const PartitionId partition = partition_of(key);
+  causal::Object older{.siblings = {{.dot = {{1}, 1}, .value = "older"}}};
+  older.context.advance({{1}, 1});
+  causal::Object newer{.siblings = {{.dot = {{2}, 1}, .value = "newer"}}, .context = older.context};
+  newer.context.advance({{2}, 1});
+  const auto merge = [&](const causal::Object& object) { return Merge{partition, key, causal::encode(object)}; };
+
+  Random random(1);
+  MemoryEngine damaged, fresh;
+  std::vector<Command> before{merge(older), merge(newer)};
+  Shard::open(damaged, random.fork()).value().run(before);
+  REQUIRE(fresh.begin());
+  REQUIRE(damaged.scan({}, Token{UINT64_MAX}, [&](Token, BytesView, BytesView row) {
+    return fresh.insert(key, row) ? Engine::Visit::go_on : Engine::Visit::stop;
+  }));
+  REQUIRE(fresh.commit());
+
+  auto shard = Shard::open(fresh, random.fork()).value();
+  std::vector<Command> after{Recover{partition, first_token(partition), last_token(partition)}, merge(older)};
+  shard.run(after);
+  CHECK(std::get<GetAnswer>(shard.read(Get{partition, key}).value()).object.siblings.size() == 1);
+}
+
 TEST_CASE("a damaged row goes when its partition recovers, the others keep what they know") {
   Machine machine;
   REQUIRE(machine.open());

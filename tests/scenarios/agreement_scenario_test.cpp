@@ -1,6 +1,7 @@
 #include "histories/agreement_scene.hpp"
 #include "histories/histories.hpp"
 #include "sim/mutants.hpp"
+#include "sim/trial.hpp"
 
 namespace starling::sim {
 namespace {
@@ -243,6 +244,14 @@ TEST_CASE("agreement: a removed user stays out after a rollback that nobody witn
   absent.start();
   scene.world.run_for(30s);
   CHECK((absent.policy()->find("ann") == nullptr || !absent.check_users()));
+}
+
+// A crash and damage take a node's last write. Its peers confirm its counters 3 ms later, and store that write only
+// afterwards. If a change makes this seed run differently, the fault remains: it needs a history of its own then.
+TEST_CASE("agreement: a lost write that reaches the peers late keeps its dot" * doctest::should_fail()) {
+  const TrialConfig config{
+      .seed = 1799136024536, .hosts = 3, .data_model = true, .lost_state = true, .collections = true};
+  CHECK(run_trial(config).violations.empty());
 }
 
 TEST_CASE("agreement: values that were written under two rings reach every replica once the operator has chosen") {
