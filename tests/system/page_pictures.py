@@ -23,6 +23,9 @@ class Nodes(list):
     def addresses(self) -> str:
         return self[0].settings["listen.client"]
 
+    def user_flags(self) -> list[str]:
+        return []
+
 
 def take(page: Browser, name: str, headline: str, dark: bool = False, after: float = 0) -> None:
     page.shape(WIDTH, 900, dark)
