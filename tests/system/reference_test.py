@@ -53,8 +53,10 @@ class Examples(secured.SecuredTest):
         node, = self.cluster(1)
         self.prepare_examples(node)
         examples = "".join(re.findall(r"(?s)```bash\n(.*?)```", (PAGES / "kvcli.md").read_text()))
+        examples = examples.replace("reconcile node1 node2 node3", "reconcile $MEMBER")
         # No example may reach beyond this test's own node and ports.
         examples = re.sub(r"10\.0\.0\.\d+:\d+|\bnode\d", lambda _: f"127.0.0.1:{next(harness.PORTS)}", examples)
+        examples = examples.replace("$MEMBER", node.name)
         examples = examples.replace("init cluster.key", "init other.key").replace("$UPLOAD_ID", "0" * 32).splitlines()
         self.assertGreater(len(examples), 70)
         # Examples that create something go first, and those that remove or invalidate something last.
