@@ -16,7 +16,7 @@ list(FILTER sources EXCLUDE REGEX "/security/(gossip|file)_[a-z]*\\.cpp$")  # fo
 foreach(file base64 crc32 duration_text ensure error hash host_port ids random)
   list(APPEND sources src/base/${file}.cpp)
 endforeach()
-list(APPEND sources src/names/look_ups.cpp src/text/text_encoding.cpp src/wire/msgpack_reader.cpp src/wire/msgpack_scan.cpp)
+list(APPEND sources src/os/look_ups.cpp src/os/text_encoding.cpp src/format/msgpack_reader.cpp src/format/msgpack_scan.cpp)
 
 # It has a language standard, warnings and visible names of its own, whatever those of the project around it are.
 add_library(starling ${sources})

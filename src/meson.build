@@ -2,6 +2,8 @@ src_include = include_directories('.')
 
 # The client library takes what it needs of the other rooms.
 if not programs
+  subdir('format')
+  subdir('os')
   subdir('security')
   subdir('client')
   subdir_done()
@@ -21,7 +23,8 @@ common = declare_dependency(sources: common_headers, compile_args: '-includesrc/
 
 # In the order of the arrows: a room sees only those above it here. tests/lint keeps it so.
 subdir('base')
-subdir('text')
+subdir('format')
+subdir('os')
 subdir('security')
 subdir('causal')
 subdir('ring')
@@ -55,11 +58,10 @@ protocols_lib = static_library('protocols', protocols_planted,
   objects: [request_protocols_sound.extract_all_objects(recursive: false),
     cluster_protocols_sound.extract_all_objects(recursive: false)],
   dependencies: [port, fmt])
-protocols = declare_dependency(link_with: [protocols_lib, receipts_lib], dependencies: [port, redis, fmt])
+protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, redis, fmt])
 
 subdir('node')
 subdir('gateway')
-subdir('names')
 subdir('backup/core')
 subdir('sim')
 subdir('runtime')

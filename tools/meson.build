@@ -3,9 +3,9 @@ tool_args = '-DSTARLING_VERSION="@0@"'.format(meson.project_version())
 # Only what is included in quotes is looked for here: beside C++'s <compare>, there is a program of that name.
 tools_include = declare_dependency(compile_args: '-iquote' + meson.current_source_dir())
 
-version = static_library('version', 'version.cpp', cpp_args: tool_args, implicit_include_directories: false)
+version = static_library('version', 'common/version.cpp', cpp_args: tool_args, implicit_include_directories: false)
 
-kvnode = executable('kvnode', 'kvnode.cpp', cpp_args: tool_args, dependencies: [jemalloc, runtime, cli11, fmt],
+kvnode = executable('kvnode', 'kvnode/main.cpp', cpp_args: tool_args, dependencies: [jemalloc, runtime, cli11, fmt],
   implicit_include_directories: false,
   install: true)
 
@@ -17,35 +17,35 @@ if not get_option('tools')
 endif
 
 fs = import('fs')
-completion_scripts = configure_file(input: 'cli/completion/completion_scripts.cpp.in', output: 'completion_scripts.cpp',
+completion_scripts = configure_file(input: 'kvcli/completion/completion_scripts.cpp.in', output: 'completion_scripts.cpp',
   configuration: {
-    'bash': fs.read('cli/completion/kvcli.bash'),
-    'zsh': fs.read('cli/completion/kvcli.zsh'),
-    'fish': fs.read('cli/completion/kvcli.fish'),
+    'bash': fs.read('kvcli/completion/kvcli.bash'),
+    'zsh': fs.read('kvcli/completion/kvcli.zsh'),
+    'fish': fs.read('kvcli/completion/kvcli.fish'),
   })
 kvcli = executable('kvcli', completion_scripts,
-  'cli/atomic/atomic_commands.cpp', 'cli/atomic/guarded_process.cpp',
-  'cli/atomic/descendants.cpp', 'cli/atomic/guard.cpp', 'cli/atomic/signal_stop.cpp',
-  'cli/atomic/lock_command.cpp', 'cli/data/bucket_commands.cpp', 'cli/data/expiry.cpp', 'cli/data/other_kind.cpp', 'cli/data/prefix_commands.cpp',
-  'cli/data/item_commands.cpp', 'cli/data/listing.cpp',
-  'cli/agreement.cpp', 'cli/data/download_file.cpp', 'cli/parsing/as_typed.cpp', 'cli/parsing/repeated_flags.cpp',
-  'cli/backup/backup_commands.cpp', 'cli/backup/restore_command.cpp', 'cli/backup/console.cpp', 'cli/backup/export_commands.cpp', 'cli/data/upload_commands.cpp',
-  'cli/backup/key_flags.cpp', 'cli/backup/redis_import_command.cpp', 'cli/cluster/reclaim_command.cpp',
-  'cli/data/batch_commands.cpp', 'cli/cluster/change_commands.cpp', 'cli/cluster/change_words.cpp',
-  'cli/cluster/can_stop_command.cpp', 'cli/cluster/client_addresses.cpp', 'cli/cluster/reconcile_command.cpp',
-  'cli/cluster/cluster_commands.cpp', 'cli/cluster/cluster_grammar.cpp', 'cli/completion/completion.cpp', 'cli/data/data_commands.cpp',
-  'cli/exit_code.cpp', 'cli/parsing/grammar.cpp', 'cli/completion/known_names.cpp',
-  'cli/data/large_values.cpp', 'cli/main.cpp', 'cli/parsing/suggestions.cpp', 'cli/cluster/member_words.cpp',
-  'cli/output.cpp', 'cli/cluster/peer_names.cpp', 'cli/completion/position.cpp', 'cli/shell/prompt.cpp', 'cli/parsing/run_line.cpp', 'cli/data/trace_format.cpp',
-  'cli/progress.cpp', 'cli/cluster/repair_commands.cpp', 'cli/text/pair_reader.cpp', 'cli/session.cpp', 'cli/shell/shell.cpp',
-  'cli/shell/shell_words.cpp', 'cli/data/sibling_commands.cpp',
-  'cli/state_directory.cpp', 'cli/cluster/status_command.cpp', 'cli/data/transfer_progress.cpp', 'cli/data/upload_checkpoint.cpp',
-  'cli/cluster/upgrade_command.cpp', 'cli/security/grant_words.cpp', 'cli/security/key_commands.cpp',
-  'cli/security/ca_command.cpp', 'cli/security/cluster_hosts.cpp',
-  'cli/security/policy_report.cpp', 'cli/security/security_grammar.cpp', 'cli/security/security_status.cpp',
-  'cli/security/token_commands.cpp', 'cli/security/token_times.cpp', 'cli/security/user_commands.cpp',
-  'cli/parsing/usage_errors.cpp', 'cli/cluster/watch.cpp', 'common_flags.cpp', 'interrupt.cpp',
-  'plain_help.cpp',
+  'kvcli/atomic/atomic_commands.cpp', 'kvcli/atomic/guarded_process.cpp',
+  'kvcli/atomic/descendants.cpp', 'kvcli/atomic/guard.cpp', 'kvcli/atomic/signal_stop.cpp',
+  'kvcli/atomic/lock_command.cpp', 'kvcli/data/bucket_commands.cpp', 'kvcli/data/expiry.cpp', 'kvcli/data/other_kind.cpp', 'kvcli/data/prefix_commands.cpp',
+  'kvcli/data/item_commands.cpp', 'kvcli/data/listing.cpp',
+  'kvcli/agreement.cpp', 'kvcli/data/download_file.cpp', 'kvcli/parsing/as_typed.cpp', 'kvcli/parsing/repeated_flags.cpp',
+  'kvcli/backup/backup_commands.cpp', 'kvcli/backup/restore_command.cpp', 'kvcli/backup/console.cpp', 'kvcli/backup/export_commands.cpp', 'kvcli/data/upload_commands.cpp',
+  'kvcli/backup/key_flags.cpp', 'kvcli/backup/redis_import_command.cpp', 'kvcli/cluster/reclaim_command.cpp',
+  'kvcli/data/batch_commands.cpp', 'kvcli/cluster/change_commands.cpp', 'kvcli/cluster/change_words.cpp',
+  'kvcli/cluster/can_stop_command.cpp', 'kvcli/cluster/client_addresses.cpp', 'kvcli/cluster/reconcile_command.cpp',
+  'kvcli/cluster/cluster_commands.cpp', 'kvcli/cluster/cluster_grammar.cpp', 'kvcli/completion/completion.cpp', 'kvcli/data/data_commands.cpp',
+  'kvcli/exit_code.cpp', 'kvcli/parsing/grammar.cpp', 'kvcli/completion/known_names.cpp',
+  'kvcli/data/large_values.cpp', 'kvcli/main.cpp', 'kvcli/parsing/suggestions.cpp', 'kvcli/cluster/member_words.cpp',
+  'kvcli/output.cpp', 'kvcli/cluster/peer_names.cpp', 'kvcli/completion/position.cpp', 'kvcli/shell/prompt.cpp', 'kvcli/parsing/run_line.cpp', 'kvcli/data/trace_format.cpp',
+  'kvcli/progress.cpp', 'kvcli/cluster/repair_commands.cpp', 'kvcli/text/pair_reader.cpp', 'kvcli/session.cpp', 'kvcli/shell/shell.cpp',
+  'kvcli/shell/shell_words.cpp', 'kvcli/data/sibling_commands.cpp',
+  'kvcli/state_directory.cpp', 'kvcli/cluster/status_command.cpp', 'kvcli/data/transfer_progress.cpp', 'kvcli/data/upload_checkpoint.cpp',
+  'kvcli/cluster/upgrade_command.cpp', 'kvcli/security/grant_words.cpp', 'kvcli/security/key_commands.cpp',
+  'kvcli/security/ca_command.cpp', 'kvcli/security/cluster_hosts.cpp',
+  'kvcli/security/policy_report.cpp', 'kvcli/security/security_grammar.cpp', 'kvcli/security/security_status.cpp',
+  'kvcli/security/token_commands.cpp', 'kvcli/security/token_times.cpp', 'kvcli/security/user_commands.cpp',
+  'kvcli/parsing/usage_errors.cpp', 'kvcli/cluster/watch.cpp', 'common/common_flags.cpp', 'common/interrupt.cpp',
+  'common/plain_help.cpp',
   implicit_include_directories: false,
   link_with: version,
   # It mostly parses flags and prints answers. That compiles a quarter faster at -O1; its libraries keep their level.
@@ -68,10 +68,10 @@ kvcheck = executable('kvcheck',
   install: true)
 
 kvbench = executable('kvbench',
-  'bench/flags.cpp', 'bench/histogram.cpp', 'bench/keys.cpp', 'bench/lanes.cpp', 'bench/ledger.cpp', 'bench/main.cpp',
-  'bench/rate_timer.cpp', 'bench/mix.cpp', 'bench/prepare.cpp', 'bench/process_cpu.cpp', 'bench/report.cpp',
-  'bench/ranges.cpp', 'bench/run.cpp', 'bench/stretches.cpp', 'bench/values.cpp', 'common_flags.cpp', 'floor.cpp', 'forget.cpp', 'interrupt.cpp',
-  'plain_help.cpp',
+  'kvbench/flags.cpp', 'kvbench/histogram.cpp', 'kvbench/keys.cpp', 'kvbench/lanes.cpp', 'kvbench/ledger.cpp', 'kvbench/main.cpp',
+  'kvbench/rate_timer.cpp', 'kvbench/mix.cpp', 'kvbench/prepare.cpp', 'kvbench/process_cpu.cpp', 'kvbench/report.cpp',
+  'kvbench/ranges.cpp', 'kvbench/run.cpp', 'kvbench/stretches.cpp', 'kvbench/values.cpp', 'common/common_flags.cpp', 'kvbench/floor.cpp', 'kvbench/forget.cpp', 'common/interrupt.cpp',
+  'common/plain_help.cpp',
   implicit_include_directories: false,
   link_with: version,
   dependencies: [tools_include, client, storage, cli11, fmt, nlohmann_json],
@@ -79,17 +79,17 @@ kvbench = executable('kvbench',
 
 # What tools/compare loads the others with.
 otherbench = executable('otherbench',
-  'otherbench/etcd.cpp', 'otherbench/keys.cpp', 'otherbench/load.cpp', 'otherbench/main.cpp', 'otherbench/redis.cpp',
-  'otherbench/socket.cpp', 'bench/histogram.cpp', 'bench/keys.cpp', 'bench/rate_timer.cpp', 'bench/process_cpu.cpp',
-  'bench/mix.cpp', 'bench/ranges.cpp', 'bench/stretches.cpp', 'common_flags.cpp', 'plain_help.cpp',
+  'kvbench/others/etcd.cpp', 'kvbench/others/keys.cpp', 'kvbench/others/load.cpp', 'kvbench/others/main.cpp', 'kvbench/others/redis.cpp',
+  'kvbench/others/socket.cpp', 'kvbench/histogram.cpp', 'kvbench/keys.cpp', 'kvbench/rate_timer.cpp', 'kvbench/process_cpu.cpp',
+  'kvbench/mix.cpp', 'kvbench/ranges.cpp', 'kvbench/stretches.cpp', 'common/common_flags.cpp', 'common/plain_help.cpp',
   implicit_include_directories: false,
   dependencies: [tools_include, client, cli11, fmt, nlohmann_json])
 
 # Where each shell looks for what completes a program's words.
 share = get_option('datadir')
-install_data('cli/completion/kvcli.bash', rename: 'kvcli', install_dir: share / 'bash-completion/completions')
-install_data('cli/completion/kvcli.zsh', rename: '_kvcli', install_dir: share / 'zsh/site-functions')
-install_data('cli/completion/kvcli.fish', install_dir: share / 'fish/vendor_completions.d')
+install_data('kvcli/completion/kvcli.bash', rename: 'kvcli', install_dir: share / 'bash-completion/completions')
+install_data('kvcli/completion/kvcli.zsh', rename: '_kvcli', install_dir: share / 'zsh/site-functions')
+install_data('kvcli/completion/kvcli.fish', install_dir: share / 'fish/vendor_completions.d')
 
 # kvchaos runs from a folder of its own, because Python looks beside a script for what that imports.
 kvchaos = find_program('kvchaos')

@@ -2,5 +2,3 @@ atomic_sources = files('ceiling.cpp', 'offload.cpp', 'program_replies.cpp', 'ret
   'watches.cpp')
 atomic_planted = files('acceptor.cpp', 'batch.cpp', 'clock_guard.cpp', 'handover.cpp', 'operations.cpp', 'proposer.cpp',
   'proposer_jobs.cpp', 'register.cpp', 'round.cpp', 'sweeper.cpp', 'sync.cpp')
-# A library of its own, because a restore reads receipts too.
-receipts_lib = static_library('receipts', 'receipts.cpp', include_directories: src_include, dependencies: base)

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "atomic/register.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 /// Every write stores and sends all receipts of its key, so a burst of clients would make the key heavy for a minute.
 /// Many old receipts therefore move to the acceptors' caches (RetiredReceipts), in three proposals of one proposer:

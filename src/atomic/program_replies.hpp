@@ -3,7 +3,7 @@
 #include <optional>
 #include <span>
 
-#include "atomic/receipts.hpp"
+#include "format/receipts.hpp"
 
 /// The replies of programs in their receipts. Every write of a key stores all its receipts again, so only short replies
 /// and the newest long ones are kept whole. Of the others there is a hash.

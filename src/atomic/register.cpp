@@ -5,7 +5,7 @@
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
-#include "ring/register_head.hpp"
+#include "format/register_head.hpp"
 
 namespace starling::atomic {
 
@@ -29,7 +29,7 @@ bool decode_receipts_and_queue(BytesView bytes, Register& state) {
 
 Result<Register> from_sibling(const causal::Sibling& sibling) {
   ByteReader in(sibling.value);
-  const ring::RegisterHead head = ring::read_register_head(in);
+  const format::RegisterHead head = format::read_register_head(in);
   Register state{.ballot = {head.epoch, sibling.hlc},
                  .version = head.version,
                  .expires = sibling.expires,
@@ -62,22 +62,22 @@ causal::Sibling to_sibling(const Register& state, bool may_compress, Compression
   const BytesView value = compressed ? BytesView(*compressed) : original;
   if (totals != nullptr) totals->add(original.size(), value.size());
   const Bytes middle = state.retiring ? Bytes() : encode_receipts_and_queue(state);
-  const ring::RegisterHead head{
+  const format::RegisterHead head{
       .epoch = state.ballot.epoch,
       .version = state.version,
       .retiring = state.retiring,
-      .short_receipts = state.retiring ? short_receipts(state) : std::vector<ring::ShortReceipt>(),
+      .short_receipts = state.retiring ? short_receipts(state) : std::vector<format::ShortReceipt>(),
       .receipts_and_queue = middle,
       .has_value = state.value.has_value(),
       .type = state.type,
       .compressed = compressed.has_value()};
   ByteWriter out((5 + 3 * head.short_receipts.size()) * varint_bytes_max + middle.size() + value.size());
-  ring::write_register_head(out, head);
+  format::write_register_head(out, head);
   if (state.value) out.sized_bytes(value);
   return {.dot = {}, .hlc = state.ballot.round, .value = std::move(out).take(), .expires = state.expires};
 }
 
-Ballot ballot_of(const causal::Sibling& proposal) { return {ring::register_epoch(proposal.value), proposal.hlc}; }
+Ballot ballot_of(const causal::Sibling& proposal) { return {format::register_epoch(proposal.value), proposal.hlc}; }
 
 const causal::Sibling* top_sibling(const causal::Object& row) {
   const causal::Sibling* top = nullptr;

@@ -32,8 +32,8 @@ Receipt from_wire(const wire::AtomicReceipt& receipt) {
   return {receipt.fingerprint, receipt.version, receipt.reply.value_or(std::to_string(receipt.counter))};
 }
 
-std::vector<ring::ShortReceipt> short_receipts(const Register& state) {
-  std::vector<ring::ShortReceipt> receipts;
+std::vector<format::ShortReceipt> short_receipts(const Register& state) {
+  std::vector<format::ShortReceipt> receipts;
   receipts.reserve(state.receipts.others.entries.size());
   for (const Receipt& receipt : state.receipts.others.entries)
     receipts.push_back({receipt.fingerprint, receipt.version, to_wire(receipt).counter});
@@ -66,7 +66,7 @@ RetiredReceipts::RetiredReceipts(const std::map<std::string, Bytes>& records, In
     const std::uint64_t page = in.varint();
     for (std::size_t left = in.count(sizeof(Receipt::fingerprint)); left > 0; --left) {
       in.varint();  // partition
-      const auto [fingerprint, version, counter] = ring::read_short_receipt(in);
+      const auto [fingerprint, version, counter] = format::read_short_receipt(in);
       add(std::array{wire::AtomicReceipt{fingerprint, version, counter}}, now);
     }
     saved_ms[page] = saved;

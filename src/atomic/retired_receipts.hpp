@@ -8,7 +8,7 @@
 
 #include "atomic/register.hpp"
 #include "atomic/step.hpp"
-#include "ring/register_head.hpp"
+#include "format/register_head.hpp"
 
 /// The receipts of 0.4.0, which are used until the upgrade from it is finished. Its registers hold only the newest.
 /// The others *retire*: one chosen proposal hands them to the acceptors, and the next one drops them.
@@ -16,7 +16,7 @@ namespace starling::atomic {
 
 Receipt from_wire(const wire::AtomicReceipt& receipt);
 /// Returns the receipts as a register of format 1 stores them.
-std::vector<ring::ShortReceipt> short_receipts(const Register& state);
+std::vector<format::ShortReceipt> short_receipts(const Register& state);
 std::vector<wire::AtomicReceipt> retiring_receipts(const Register& state);
 /// Drops the receipts that were retiring, and retires all but the newest `kept`. The register must be a chosen one.
 void retire_receipts(Register& state, std::size_t kept);

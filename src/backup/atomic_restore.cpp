@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "atomic/receipts.hpp"
 #include "backup/saved_atomic.hpp"
+#include "format/receipts.hpp"
 #include "starling/backup.hpp"
 
 namespace starling::backup {

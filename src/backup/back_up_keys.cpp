@@ -7,7 +7,7 @@
 #include "backup/core/partition_backup.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 
 namespace starling::backup {
 namespace {
@@ -171,7 +171,7 @@ bool allows_single_pass(const Environment& environment, std::uint32_t partitions
   if (environment.quorums.count(environment.save_level()) < environment.quorums.majority()) return false;
   std::promise<bool> promise;
   auto upgraded = promise.get_future();
-  const Bytes one_token = ring::encode_ranges({ring::ScanRange{}});
+  const Bytes one_token = format::encode_ranges({format::ScanRange{}});
   api::Backup(environment.client, partitions)
       .read_ranges(0, one_token, {}, {.r = api::Level::one(), .timeout = environment.timeout},
                    [promise = std::move(promise)](const api::Result<api::StoredPage>& page) mutable {
@@ -186,7 +186,7 @@ PartitionBackup::Block extract_atomic_keys(PartitionBackup::Block& block, const 
       block, [](const Record& record) { return !ring::is_register(ring::classify(record.key)); });
   PartitionBackup::Block extracted;
   for (Record& record : atomic) {
-    const auto saved = ring::decode_saved_register(record.states.front());
+    const auto saved = format::decode_saved_register(record.states.front());
     if (saved && environment.has_passed(saved->expires)) continue;
     if (!ring::split_item(record.key))
       record.key.erase(0, ring::reserved_bucket.size() + 1 + ring::atomic_prefix.size());
@@ -197,7 +197,7 @@ PartitionBackup::Block extract_atomic_keys(PartitionBackup::Block& block, const 
 }
 
 bool needs_receipts_format(const Record& record) {
-  const auto saved = ring::decode_saved_register(record.states.front());
+  const auto saved = format::decode_saved_register(record.states.front());
   return saved && (!saved->receipts.empty() || saved->type != ValueType::string);
 }
 

@@ -5,7 +5,7 @@
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
 #include "client/cluster_view.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::backup {
 

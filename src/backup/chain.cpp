@@ -32,7 +32,7 @@ struct FileIndex {
   }
 
   /// Returns the entries of a range within the loaded part. Keeps no copy of a whole part.
-  RowIndex take(ring::ScanRange tokens) {
+  RowIndex take(format::ScanRange tokens) {
     return tokens == loaded->tokens ? (*std::exchange(loaded, std::nullopt)).index : loaded->index.slice(tokens);
   }
 };

@@ -17,10 +17,10 @@ class ClientCluster final : public Cluster {
   void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override {
     backup_.summarize(partition, scan_options(), std::move(then));
   }
-  void scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+  void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
             api::Callback<api::StoredPage> then) override {
     if (ranges.empty()) return backup_.read(partition, cursor, scan_options(), std::move(then));
-    backup_.read_ranges(partition, ring::encode_ranges(ranges), cursor, scan_options(), std::move(then));
+    backup_.read_ranges(partition, format::encode_ranges(ranges), cursor, scan_options(), std::move(then));
   }
   void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) override {
     backup_.read_range(encode(value), range, environment_.timeout, std::move(then));

@@ -13,7 +13,7 @@
 #include "backup/saved_atomic.hpp"
 #include "client/atomic_type.hpp"
 #include "client/cluster_view.hpp"
-#include "ring/item.hpp"
+#include "format/item.hpp"
 
 namespace starling::backup {
 namespace {
@@ -29,9 +29,9 @@ struct ExportState {
 };
 
 Outcome<ExportState> read_export_state(const std::string& path, const FileKeys& keys) {
-  auto input = text::LineReader::open(path);
+  auto input = os::LineReader::open(path);
   if (!input) return usage_error(input.error());
-  if (input->encoding() != text::Encoding::bytes)
+  if (input->encoding() != os::Encoding::bytes)
     return usage_error(path + " was converted to UTF-16: only the original file can be resumed");
   std::optional<ExportState> state;
   for (ExportReader lines(path, *std::move(input), keys, false);;) {

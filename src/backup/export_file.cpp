@@ -52,7 +52,7 @@ Outcome<> ExportWriter::flush() {
   return file().flush();
 }
 
-Outcome<std::optional<text::LineReader::Line>> ExportReader::next() {
+Outcome<std::optional<os::LineReader::Line>> ExportReader::next() {
   while (unread_.empty()) {
     if (blocks_) {
       if (auto read = read_block(); !read) return std::unexpected(read.error());
@@ -66,7 +66,7 @@ Outcome<std::optional<text::LineReader::Line>> ExportReader::next() {
       (*line)->number = ++number_;
       return *std::move(line);
     }
-    if (input_.encoding() != text::Encoding::bytes)
+    if (input_.encoding() != os::Encoding::bytes)
       return local_error(path_ + " is encrypted, and was ruined by a conversion to UTF-16: export to a named file");
     if (needs_data_ && !keys_.decrypts()) return missing_key_error(path_);
     blocks_.emplace(path_, std::bind_front(&ExportReader::take, this),
@@ -74,7 +74,7 @@ Outcome<std::optional<text::LineReader::Line>> ExportReader::next() {
   }
   const std::string_view line = unread_.substr(0, unread_.find('\n'));
   unread_.remove_prefix(std::min(line.size() + 1, unread_.size()));
-  return text::LineReader::Line{++number_, std::string(line), true};
+  return os::LineReader::Line{++number_, std::string(line), true};
 }
 
 Outcome<> ExportReader::read_block() {
@@ -98,7 +98,7 @@ Outcome<std::string> ExportReader::take(std::uint64_t bytes) {
 }
 
 Outcome<> decrypt_export(const std::string& path, const FileKeys& keys, File* output) {
-  auto input = text::LineReader::open(path, text::LineReader::Gzip::decompress);
+  auto input = os::LineReader::open(path, os::LineReader::Gzip::decompress);
   if (!input) return usage_error(input.error());
   for (ExportReader lines(path, *std::move(input), keys, output != nullptr);;) {
     const auto line = lines.next();

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "backup/blocks.hpp"
-#include "text/line_reader.hpp"
+#include "os/line_reader.hpp"
 
 /// An export is its lines, or a fixed first line and encrypted blocks of whole lines.
 namespace starling::backup {
@@ -38,7 +38,7 @@ class ExportWriter {
 /// the markers, and no keys none.
 class ExportReader {
  public:
-  ExportReader(const std::string& path, text::LineReader input, FileKeys keys, bool needs_data)
+  ExportReader(const std::string& path, os::LineReader input, FileKeys keys, bool needs_data)
       : path_(path == "-" || path.empty() ? "standard input" : path),
         input_(std::move(input)),
         keys_(std::move(keys)),
@@ -46,19 +46,19 @@ class ExportReader {
   ExportReader(ExportReader&&) = delete;
 
   /// Returns the next line, or nothing at the end.
-  Outcome<std::optional<text::LineReader::Line>> next();
+  Outcome<std::optional<os::LineReader::Line>> next();
   /// Returns whether the last line was encrypted.
   bool encrypted() const { return encrypted_; }
   /// Returns the offset after the last line, if that was a marker.
   ExportOffset offset() const { return {input_.bytes_read(), blocks_ ? blocks_->checksum() : 0}; }
-  text::LineReader& input() { return input_; }
+  os::LineReader& input() { return input_; }
 
  private:
   Outcome<> read_block();
   Outcome<std::string> take(std::uint64_t bytes);
 
   std::string path_;
-  text::LineReader input_;
+  os::LineReader input_;
   FileKeys keys_;
   bool needs_data_;
   bool encrypted_{};

@@ -7,7 +7,7 @@
 #include "backup/collections.hpp"
 #include "backup/name_set.hpp"
 #include "backup/saved_atomic.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::backup {
 namespace {

@@ -21,7 +21,7 @@ constexpr std::size_t reported_max = 20;
 /// Reads the lines of an export and feeds their keys to the bulk writer.
 class Import {
  public:
-  Import(const Environment& environment, const ImportOptions& options, text::LineReader lines)
+  Import(const Environment& environment, const ImportOptions& options, os::LineReader lines)
       : environment_(environment),
         observer_(environment.observer),
         options_(options),
@@ -68,7 +68,7 @@ class Import {
       if (line_ == 1 && options_.keys.decrypts() && !lines_.encrypted()) observer_.note("the export is NOT encrypted");
       if (auto taken = take_line((*line)->text); !taken) return taken;
       report_failures();
-      const text::LineReader& input = lines_.input();
+      const os::LineReader& input = lines_.input();
       std::optional<double> share;
       if (input.bytes() > 0) share = static_cast<double>(input.bytes_read()) / static_cast<double>(input.bytes());
       observer_.progress(share, keys_, input.bytes_read(), 0);
@@ -273,7 +273,7 @@ class Import {
 }  // namespace
 
 Outcome<ImportCounts> import_keys(const Environment& environment, const ImportOptions& options) {
-  auto lines = text::LineReader::open(options.file.empty() ? "-" : options.file, text::LineReader::Gzip::decompress);
+  auto lines = os::LineReader::open(options.file.empty() ? "-" : options.file, os::LineReader::Gzip::decompress);
   if (!lines) return usage_error(lines.error());
   return Import(environment, options, *std::move(lines)).run();
 }

@@ -11,7 +11,7 @@ namespace starling::backup {
 /// Yields the records of an import: the lines of an export, or the elements of JSON arrays in any layout.
 class ImportInput {
  public:
-  using Record = text::LineReader::Line;
+  using Record = os::LineReader::Line;
 
   explicit ImportInput(ExportReader& lines) : lines_(lines) {}
 

@@ -4,5 +4,5 @@ backup_lib = static_library('backup',
   'atomic_restore.cpp', 'find_origin.cpp', 'quorums.cpp', 'restore_buckets.cpp', 'saved_atomic.cpp', 'saved_users.cpp',
   'block_file.cpp', 'blocks.cpp', 'export_file.cpp', 'keys.cpp', 'redis_connection.cpp', 'redis_import.cpp', 'redis_url.cpp', 'back_up_keys.cpp',
   'collections.cpp', 'name_set.cpp',
-  implicit_include_directories: false, dependencies: [client, redis_format, text, fmt, nlohmann_json])
-backup = declare_dependency(link_with: [backup_lib, backup_core_lib, large_format_lib, receipts_lib], dependencies: [client, redis_format, text])
+  implicit_include_directories: false, dependencies: [client, redis_format, line_reader, fmt, nlohmann_json])
+backup = declare_dependency(link_with: [backup_lib, backup_core_lib], dependencies: [client, redis_format, line_reader])

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "ring/item.hpp"
+#include "format/item.hpp"
 
 namespace starling::backup {
 

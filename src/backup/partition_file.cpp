@@ -6,7 +6,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::backup {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "backup/atomic_restore.hpp"
 #include "client/atomic_type.hpp"
-#include "gateway/redis_buckets.hpp"
+#include "format/redis_buckets.hpp"
 #include "redis/dump.hpp"
 #include "redis/words.hpp"
 #include "starling/buckets.hpp"
@@ -129,15 +129,15 @@ class RedisImport {
     if (database != 0)  // the first in order; a cluster node or proxy may lack SELECT
       if (const auto selected = source_.call({"SELECT", std::to_string(database)}); selected.refused())
         return refusal("SELECT", selected);
-    if (!options_.bucket && database >= gateway::redis_databases) {
+    if (!options_.bucket && database >= format::redis_databases) {
       const auto fault = local_error(fmt::format(
           "database {0} is not copied, because the last here is {1}: end the URL with /{0}, and pass --bucket redisN",
-          database, gateway::redis_databases - 1));
+          database, format::redis_databases - 1));
       observer_.skipped(fault.error());
       return {};
     }
     database_ = database;
-    bucket_ = options_.bucket.value_or(gateway::redis_bucket(static_cast<int>(database)));
+    bucket_ = options_.bucket.value_or(format::redis_bucket(static_cast<int>(database)));
     const auto audited = api::Buckets(environment_.client).audit("import", bucket_);
     if (!audited && !lacks_method(audited.error())) return cluster_error(audited.error());
     std::string cursor = "0";

@@ -4,9 +4,9 @@
 
 #include "base/compression.hpp"
 #include "client/atomic_type.hpp"
+#include "format/backup_formats.hpp"
+#include "format/key.hpp"
 #include "redis/collection.hpp"
-#include "ring/backup_formats.hpp"
-#include "ring/key.hpp"
 
 namespace starling::backup {
 
@@ -29,7 +29,7 @@ Bytes register_name(const api::AtomicItem& item) {
 
 Record atomic_record(const api::AtomicItem& item) {
   return {item.collection.empty() ? ring::join_names(item.bucket, item.key) : register_name(item),
-          {ring::encode_saved_register(
+          {format::encode_saved_register(
               {item.version, item.expires_ms, item.value, item.receipts, client::stored_type(item.type)})},
           1};
 }
@@ -37,7 +37,7 @@ Record atomic_record(const api::AtomicItem& item) {
 std::optional<api::AtomicItem> atomic_in(const Record& record) {
   const auto key = ring::Key::from_bytes(record.key);
   if (!key || record.states.size() != 1) return std::nullopt;
-  const auto saved = ring::decode_saved_register(record.states.front());
+  const auto saved = format::decode_saved_register(record.states.front());
   if (!saved) return std::nullopt;
   auto value = saved->compressed ? decompress(saved->value) : Bytes(saved->value);
   if (!value || !redis::is_canonical(saved->type, *value)) return std::nullopt;

@@ -10,7 +10,7 @@
 /// limits and comparisons go by the original bytes.
 namespace starling::causal {
 
-/// Sibling flag: the value is a result of compress(), or empty in an outline. Atomic keys use ring::RegisterHead
+/// Sibling flag: the value is a result of compress(), or empty in an outline. Atomic keys use format::RegisterHead
 /// instead.
 inline constexpr std::uint32_t compressed_flag = 1U << 29;
 

@@ -12,8 +12,8 @@
 #include "client/request.hpp"
 #include "client/retry.hpp"
 #include "client/write_sessions.hpp"
+#include "format/msgpack_reader.hpp"
 #include "starling/result.hpp"
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::client {
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/hash.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::client {
 namespace {

@@ -43,7 +43,7 @@ void Connection::open(const std::string& host, std::uint16_t port, std::optional
   loop_.resolver().resolve(*this, host);
 }
 
-void Connection::on_resolved(const names::Answer& answer) {
+void Connection::on_resolved(const os::Answer& answer) {
   looking_up_ = false;
   if (answer.numeric.empty()) return on_broken("its name cannot be looked up: " + answer.why);
   hosts_ = answer.numeric;

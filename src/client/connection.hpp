@@ -12,9 +12,9 @@
 #include "client/loop.hpp"
 #include "client/request.hpp"
 #include "client/resolver.hpp"
+#include "format/msgpack_reader.hpp"
+#include "format/msgpack_scan.hpp"
 #include "security/tls.hpp"
-#include "wire/msgpack_reader.hpp"
-#include "wire/msgpack_scan.hpp"
 
 namespace starling::client {
 
@@ -68,7 +68,7 @@ class Connection final : private Flushable, private Resolver::Receiver {
  private:
   struct Connecting;
 
-  void on_resolved(const names::Answer& answer) override;
+  void on_resolved(const os::Answer& answer) override;
   void connect();
   void on_not_connected(int status);
   void flush() override;

@@ -2,8 +2,8 @@
 
 #include "base/error.hpp"
 #include "base/error_table.hpp"
+#include "format/msgpack_reader.hpp"
 #include "starling/result.hpp"
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::client {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "client/error.hpp"
+#include "format/msgpack_reader.hpp"
 #include "starling/result.hpp"
 #include "starling/types.hpp"
-#include "wire/msgpack_reader.hpp"
 
 /// Reads results into structs. A struct names its fields in an overload of name_fields().
 namespace starling::client {

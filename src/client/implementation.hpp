@@ -13,7 +13,7 @@
 #include "client/error.hpp"
 #include "client/loop.hpp"
 #include "client/request.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "starling/client.hpp"
 
 namespace starling::client {

@@ -6,11 +6,11 @@ client_sources = files(
 if programs
   # With the look-up of names, so that a program needs no library of that room.
   client_lib = static_library('client', client_sources,
-    objects: names_lib.extract_all_objects(recursive: false),
+    objects: os_lib.extract_all_objects(recursive: false),
     include_directories: [src_include, public_include],
-    dependencies: [wire, names, security, libuv, threads])
+    dependencies: [format, os, security, libuv, threads])
   client = declare_dependency(link_with: client_lib, include_directories: [src_include, public_include],
-    dependencies: [wire, names, security, libuv, threads])
+    dependencies: [format, os, security, libuv, threads])
 endif
 
 # What programs link with that are built elsewhere: this room, and all that it needs of others. CMakeLists.txt has the
@@ -22,8 +22,7 @@ if not get_option('fuzzers')
   library = library('starling',
     security_client_sources, '../base/base64.cpp', '../base/crc32.cpp',
     '../base/ensure.cpp', '../base/error.cpp', '../base/hash.cpp', '../base/host_port.cpp', '../base/ids.cpp',
-    '../base/duration_text.cpp', '../base/random.cpp', '../names/look_ups.cpp', '../text/text_encoding.cpp',
-    '../wire/msgpack_reader.cpp', '../wire/msgpack_scan.cpp',
+    '../base/duration_text.cpp', '../base/random.cpp', os_sources, msgpack_sources,
     programs ? [] : client_sources,
     objects: programs ? client_lib.extract_all_objects(recursive: false) : [],
     override_options: ['unity=on', 'unity_size=100'],  # a third of the compiler's time

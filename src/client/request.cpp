@@ -1,6 +1,6 @@
 #include "client/request.hpp"
 
-#include "wire/msgpack_packer.hpp"
+#include "format/msgpack_packer.hpp"
 
 namespace starling::client {
 namespace {

@@ -19,7 +19,7 @@ void Resolver::cancel(Receiver& receiver) {
 
 /// Delivers the finished lookups. A receiver may call resolve() or cancel() from its callback.
 void Resolver::deliver() {
-  for (const names::Answer& answer : lookups_.take()) {
+  for (const os::Answer& answer : lookups_.take()) {
     const auto others = std::partition(waiting_.begin(), waiting_.end(),
                                        [&](const Query& query) { return query.first == answer.host; });
     answered_.assign(waiting_.begin(), others);

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "client/loop.hpp"
-#include "names/look_ups.hpp"
+#include "os/look_ups.hpp"
 
 namespace starling::client {
 
@@ -16,7 +16,7 @@ class Resolver {
    public:
     virtual ~Receiver() = default;
     /// Runs on the loop's thread.
-    virtual void on_resolved(const names::Answer& answer) = 0;
+    virtual void on_resolved(const os::Answer& answer) = 0;
   };
 
   explicit Resolver(Loop& loop);
@@ -33,7 +33,7 @@ class Resolver {
   std::vector<Query> waiting_;
   std::vector<Query> answered_;  ///< waiting for deliver()
   Waker waker_;
-  names::LookUps lookups_;
+  os::LookUps lookups_;
 };
 
 }  // namespace starling::client

@@ -115,7 +115,7 @@ void PageReader::ask(std::uint32_t place, Step& step) {
                                         .ttl = step.ttl(),
                                         .first = scan.first,
                                         .names_only = scan.names_only,
-                                        .ranges = ring::encode_ranges(scan.ranges),
+                                        .ranges = format::encode_ranges(scan.ranges),
                                         .summary = scan.summary,
                                         .clients_only = scan.clients_only,
                                         .last = scan.last,
@@ -149,7 +149,7 @@ Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) 
   auto sound = pages.empty() ? add_confirmed(page, {}) : add_confirmed(page, pages.front().rows, round_->order());
   if (!sound) return sound;
   if (!scan.ranges.empty())
-    std::erase_if(page.rows, [&](const auto& row) { return !ring::contains(scan.ranges, row.key.token); });
+    std::erase_if(page.rows, [&](const auto& row) { return !format::contains(scan.ranges, row.key.token); });
   pages.push_back(std::move(page));
   return {};
 }

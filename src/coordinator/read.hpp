@@ -10,7 +10,7 @@
 #include "coordinator/read_repair.hpp"
 #include "coordinator/retries.hpp"
 #include "coordinator/step.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/commands.hpp"
 #include "wire/messages.hpp"
 

@@ -6,7 +6,7 @@
 #include "causal/object.hpp"
 #include "coordinator/replica_set.hpp"
 #include "coordinator/step.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::coordinator {
 

@@ -3,7 +3,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "ring/ring.hpp"
 
 namespace starling::coordinator {

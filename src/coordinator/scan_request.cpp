@@ -176,7 +176,7 @@ Result<> ScanRequest::show(storage::ScannedRow row, Step& step) {
 
 Result<> ScanRequest::copy(storage::ScannedRow row) {
   // Of differing proposals any may be chosen later, without a new dot.
-  const auto sum = disputed_.contains(row.key) ? ring::unknown_sum : storage::share_of(row.key.token, row.object).sum;
+  const auto sum = disputed_.contains(row.key) ? format::unknown_sum : storage::share_of(row.key.token, row.object).sum;
   if (row.key.kind == ring::KeyKind::chunk && !ranges_.empty()) {
     add_copy({std::move(row.key.bytes), {}, 0}, sum);  // a backup reads it through its manifest
     return {};
@@ -191,7 +191,7 @@ Result<> ScanRequest::copy(storage::ScannedRow row) {
   if (!state) return std::unexpected(state.error());
   port::BackupReply::Item item{std::move(row.key.bytes), {}, state->value ? 1U : 0U};
   if (state->value)
-    item.states.push_back(ring::encode_saved_register(
+    item.states.push_back(format::encode_saved_register(
         {state->version, state->expires, *state->value, receipts_ ? encode(state->receipts) : Bytes(), state->type}));
   add_copy(std::move(item), sum);
   return {};

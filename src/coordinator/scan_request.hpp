@@ -50,7 +50,7 @@ class ScanRequest final : public PageReader {
   bool names_only_{};
   bool receipts_{};
   bool summary_{};
-  ring::ScanRanges ranges_;  ///< see port::BackupScanRequest
+  format::ScanRanges ranges_;  ///< see port::BackupScanRequest
   Bytes prefix_;             ///< of ring::Key::bytes
   PageBudget budget_;
   Token first_;

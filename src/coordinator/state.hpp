@@ -7,7 +7,7 @@
 #include "coordinator/coordinator.hpp"
 #include "coordinator/hybrid_clock.hpp"
 #include "coordinator/in_flight.hpp"
-#include "ring/envelope.hpp"
+#include "format/envelope.hpp"
 
 /// The coordinator's state, and the checks that its handlers of requests share.
 namespace starling::coordinator {
@@ -45,7 +45,7 @@ inline Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
 inline bool may_compress(const ring::Key& key, BytesView value, const View& view) {
   if (key.kind == ring::KeyKind::chunk) return view.ring.policy().incarnations;
   if (!ring::holds_plain_values(key.kind) || !view.ring.policy().compresses(key.bucket())) return false;
-  const auto envelope = ring::open_envelope(value);
+  const auto envelope = format::open_envelope(value);
   return !envelope || !envelope->manifest;
 }
 

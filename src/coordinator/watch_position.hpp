@@ -6,7 +6,7 @@
 #include "base/hash.hpp"
 #include "base/time.hpp"
 #include "causal/seen.hpp"
-#include "ring/item.hpp"
+#include "format/item.hpp"
 
 namespace starling::coordinator {
 

@@ -8,8 +8,8 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "coordinator/step.hpp"
+#include "format/key.hpp"
 #include "port/event.hpp"
-#include "ring/key.hpp"
 #include "wire/messages.hpp"
 
 namespace starling::coordinator {

@@ -8,11 +8,11 @@
 
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
+#include "format/large/envelope.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/handlers/atomic.hpp"
 #include "gateway/handlers/buckets.hpp"
 #include "gateway/handlers/users.hpp"
-#include "gateway/large/envelope.hpp"
 #include "gateway/ttl.hpp"
 
 namespace starling::gateway {

@@ -5,10 +5,10 @@
 
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "format/msgpack_packer.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/operation.hpp"
 #include "port/client.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::gateway {
 

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/request_name.hpp"
+#include "format/msgpack_reader.hpp"
 #include "ring/ring.hpp"
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway {
 

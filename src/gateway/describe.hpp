@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "format/msgpack_packer.hpp"
 #include "gateway/operation.hpp"
 #include "port/client.hpp"
 #include "ring/ring.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::gateway {
 

@@ -112,7 +112,7 @@ class Write final : public Task::State {
 /// Returns how much of a streamed value to gather before it becomes an upload.
 std::size_t gathered_max(const Gateway& gateway, std::uint64_t expected) {
   if (expected > gateway.inline_bytes_max) return 0;
-  const bool may_be_large = expected == 0 && gateway.older_member(large::envelopes_since).empty();
+  const bool may_be_large = expected == 0 && gateway.older_member(wire::envelope_version).empty();
   return may_be_large ? gateway.piece_bytes() : gateway.inline_bytes_max;
 }
 

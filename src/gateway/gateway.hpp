@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
+#include "format/reserved_bucket.hpp"
 #include "gateway/access.hpp"
 #include "gateway/budget.hpp"
 #include "gateway/large/active_uploads.hpp"
 #include "gateway/user_limits.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "wire/usage.hpp"
 #include "wire/version.hpp"
 

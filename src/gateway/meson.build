@@ -11,11 +11,6 @@ endif
 openapi = configure_file(input: 'http/codecs/openapi.cpp.in', output: 'openapi.cpp',
   configuration: {'openapi': import('fs').read('../../docs/openapi.json')})
 
-# The stored formats of large values, which backups read too.
-large_format_lib = static_library('large_format',
-  'large/checksum.cpp', 'large/chunks.cpp', 'large/entry.cpp', 'large/envelope.cpp', 'large/index.cpp', 'large/upload_id.cpp',
-  include_directories: src_include, dependencies: [port, fmt])
-
 fs = import('fs')
 scripts = ''
 hashes = []
@@ -58,7 +53,7 @@ gateway_lib = static_library('gateway', openapi, page_text,
   include_directories: src_include,
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [port, redis_format, fmt, llhttp, nlohmann_json])
-gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib, large_format_lib], include_directories: src_include, dependencies: [port, redis, fmt, llhttp])
+gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib], include_directories: src_include, dependencies: [port, redis, fmt, llhttp])
 
 gateway_redis_lib = static_library('gateway_redis',
   'redis/command_table.cpp', 'redis/connection.cpp', 'redis/info.cpp', 'redis/job.cpp', 'redis/listing.cpp', 'redis/multi.cpp', 'redis/parser.cpp',

@@ -5,8 +5,8 @@
 #include <variant>
 #include <vector>
 
-#include "gateway/large/entry.hpp"
-#include "gateway/large/envelope.hpp"
+#include "format/large/entry.hpp"
+#include "format/large/envelope.hpp"
 #include "gateway/large/signature.hpp"
 #include "gateway/large/upload_token.hpp"
 #include "gateway/methods.hpp"

@@ -52,7 +52,7 @@ void look_up_other_kind(Task& task, port::ClientRequest lookup, int pages_left, 
 void send_checking(Task& task, port::ClientRequest&& request, bool checks, Then<port::ClientReply&&> then) {
   if (!checks) return task.send(Purpose::client, std::move(request), std::move(then));
   const auto* put = std::get_if<port::PutRequest>(&request);
-  const bool always = put != nullptr && is_redis_bucket(put->key.bucket());
+  const bool always = put != nullptr && format::is_redis_bucket(put->key.bucket());
   const std::string_view other = std::holds_alternative<port::AtomicRequest>(request) ? "plain" : "atomic";
   auto on_reply = [&task, lookup = lookup_for(request), always, other, then](port::ClientReply&& reply) {
     if (std::holds_alternative<port::Failure>(reply) || (has_keys(reply) && !always)) return then(std::move(reply));

@@ -2,7 +2,7 @@
 
 #include <concepts>
 
-#include "gateway/redis_buckets.hpp"
+#include "format/redis_buckets.hpp"
 #include "gateway/task.hpp"
 
 /// Plain and atomic keys of one name are separate, so a request can be aimed at the wrong kind. One that finds nothing
@@ -17,12 +17,12 @@ bool checks_other_kind(const Gateway& gateway, const Op& action, const Options& 
   if (!options.reports_other_kind || !gateway.access.upgrade_finished()) return false;
   if constexpr (requires { action.key; })
     if (ring::is_item(action.key.kind)) return false;
-  if constexpr (std::same_as<Op, op::Get>) return options.other_kind || is_redis_bucket(action.key.bucket());
+  if constexpr (std::same_as<Op, op::Get>) return options.other_kind || format::is_redis_bucket(action.key.bucket());
   if constexpr (std::same_as<Op, op::Put>)
-    return action.tombstone && (!action.context || is_redis_bucket(action.key.bucket()));
+    return action.tombstone && (!action.context || format::is_redis_bucket(action.key.bucket()));
   if constexpr (std::same_as<Op, op::Scan>)
     return !action.atomic && !action.items && !action.all_pages && action.cursor.empty() &&
-           is_redis_bucket(action.bucket);
+           format::is_redis_bucket(action.bucket);
   if constexpr (std::same_as<Op, op::Atomic>)
     return options.other_kind || action.operation.kind == wire::AtomicOperation::Kind::remove;
   return true;

@@ -13,7 +13,7 @@ port::GetRequest get_request(op::Get&& get, const Options& options) {
 port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
                              const large::Manifest* manifest) {
   // An older member would show its clients the envelope that holds the type.
-  if (!put.content_type.empty() && !gateway.older_member(large::envelopes_since).empty()) put.content_type.clear();
+  if (!put.content_type.empty() && !gateway.older_member(wire::envelope_version).empty()) put.content_type.clear();
   const auto stored = [&] {
     if (manifest != nullptr) return large::wrap({*manifest, std::move(put.content_type)});
     return large::wrap({std::move(put.value), std::move(put.content_type)});

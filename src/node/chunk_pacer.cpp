@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 
 namespace starling::node {
 

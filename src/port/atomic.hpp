@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/time.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "wire/atomic_operation.hpp"
 
 /// Requests about atomic keys (part of port/client.hpp).

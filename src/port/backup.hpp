@@ -8,8 +8,8 @@
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
-#include "ring/backup_formats.hpp"
-#include "ring/key.hpp"
+#include "format/backup_formats.hpp"
+#include "format/key.hpp"
 
 /// The requests of backup and restore. They carry the state of a key: an encoded causal::Object.
 namespace starling::port {
@@ -21,8 +21,8 @@ struct BackupScanRequest {
   std::uint32_t limit{};
   QuorumLevel r{};
   std::optional<Duration> timeout{};
-  /// If there are any, only these rows are read. An atomic key's state is a ring::SavedRegister; a chunk has none.
-  ring::ScanRanges ranges{};
+  /// If there are any, only these rows are read. An atomic key's state is a format::SavedRegister; a chunk has none.
+  format::ScanRanges ranges{};
   bool summary{};  ///< returns BackupReply::summaries instead of rows
   /// The client reads compressed values. Otherwise it gets the originals.
   bool compressed{};
@@ -70,7 +70,7 @@ struct BackupReply {
   std::vector<Item> items;
   Bytes cursor{};                     ///< of a scan; empty after the last page
   Bytes context{};                    ///< of a get: the token that replaces all its values
-  std::vector<std::uint64_t> sums{};  ///< of a scan: one for each item (ring/backup_formats.hpp)
+  std::vector<std::uint64_t> sums{};  ///< of a scan: one for each item (format/backup_formats.hpp)
   std::vector<Bytes> summaries{};     ///< storage::ScanAnswer::summary of each replica read
   bool compressed{};                  ///< the scan accepts compressed values, and the cluster writes them
 };

@@ -14,6 +14,7 @@
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
 #include "causal/dot.hpp"
+#include "format/key.hpp"
 #include "port/atomic.hpp"
 #include "port/backup.hpp"
 #include "port/large_collection.hpp"
@@ -21,7 +22,6 @@
 #include "port/policy.hpp"
 #include "port/repair.hpp"
 #include "port/topology.hpp"
-#include "ring/key.hpp"
 #include "wire/member_update.hpp"
 #include "wire/usage.hpp"
 

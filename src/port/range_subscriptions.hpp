@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "base/time.hpp"
-#include "ring/item.hpp"
+#include "format/item.hpp"
 #include "wire/messages.hpp"
 
 namespace starling::port {

@@ -136,7 +136,7 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
   }
   if (auto admitted = admit(request.epoch, request.partition, bytes, ring, out); !admitted)
     return refuse(from, request, std::move(admitted.error()), ring, out);
-  auto ranges = ring::decode_ranges(request.ranges);
+  auto ranges = format::decode_ranges(request.ranges);
   if (!ranges) return refuse(from, request, std::move(ranges.error()), ring, out);
   const Token last = std::clamp(request.last, ring.first_token(request.partition), ring.last_token(request.partition));
   storage::Scan scan{.partition = request.partition,

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::ring {
 

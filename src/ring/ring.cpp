@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/ensure.hpp"
-#include "ring/item.hpp"
+#include "format/item.hpp"
 #include "ring/lineage.hpp"
 
 namespace starling::ring {

@@ -24,6 +24,6 @@ runtime_lib = static_library('runtime',
   include_directories: src_include,
   link_with: [packets_lib, socket_calls_lib],
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: [runtime_settings, links, node, gateway, gateway_redis, security, names, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
+  dependencies: [runtime_settings, links, node, gateway, gateway_redis, security, os, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
 runtime = declare_dependency(link_with: runtime_lib, include_directories: src_include,
-  dependencies: [runtime_settings, links, node, gateway, security, names, storage, libuv, spdlog, threads])
+  dependencies: [runtime_settings, links, node, gateway, security, os, storage, libuv, spdlog, threads])

@@ -5,6 +5,6 @@ security_client_sources = files(
 if programs
   security_lib = static_library('security', security_client_sources, 'gossip_cipher.cpp', 'gossip_key.cpp',
     'file_cipher.cpp', 'file_keys.cpp',
-    include_directories: src_include, link_with: text_encoding_lib, dependencies: [base, openssl, threads])
+    include_directories: src_include, dependencies: [os, openssl, threads])
   security = declare_dependency(link_with: security_lib, include_directories: src_include, dependencies: [base, openssl, threads])
 endif

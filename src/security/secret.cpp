@@ -9,7 +9,7 @@
 #include <system_error>
 
 #include "base/base64.hpp"
-#include "text/text_encoding.hpp"
+#include "os/text_encoding.hpp"
 
 namespace starling::security {
 namespace {
@@ -57,11 +57,11 @@ std::string_view trim_space(std::string_view text) {
 }
 
 std::string decode_text(const std::string& bytes) {
-  const auto detected = text::detect_encoding(std::string_view(bytes).substr(0, 4));
+  const auto detected = os::detect_encoding(std::string_view(bytes).substr(0, 4));
   if (!detected) return bytes;
   std::string rest = bytes.substr(detected->mark_bytes);
-  if (detected->encoding == text::Encoding::bytes) return rest;
-  return text::from_utf16(rest, detected->encoding).value_or(bytes);
+  if (detected->encoding == os::Encoding::bytes) return rest;
+  return os::from_utf16(rest, detected->encoding).value_or(bytes);
 }
 
 std::string_view strip_quotes(std::string_view text) {

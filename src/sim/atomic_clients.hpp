@@ -29,7 +29,7 @@ struct AtomicListing {
 /// Sends operations on atomic keys to gateways, and records the answers.
 class AtomicClients {
  public:
-  /// The clients from `first_redis_client` on send Redis commands, which need the bucket `redis_bucket`.
+  /// The clients from `first_redis_client` on send Redis commands, which need the bucket `format::redis_bucket`.
   AtomicClients(World& world, BytesView bucket, std::size_t first_redis_client)
       : world_(world), bucket_(bucket), first_redis_client_(first_redis_client) {}
 

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "atomic/receipts.hpp"
 #include "base/compression.hpp"
 #include "base/ensure.hpp"
+#include "format/receipts.hpp"
 #include "sim/check/linearizability.hpp"
 #include "sim/redis_client.hpp"
 #include "sim/rings.hpp"
@@ -36,7 +36,7 @@ constexpr std::size_t last_client = 0;
 AtomicWorkload::AtomicWorkload(World& world, std::uint64_t seed, Verdict& verdict)
     : world_(world),
       random_(~seed * 29),
-      clients_(world, seed % 2 == 0 ? redis_bucket : "", atomic_client_count - (seed % 2 == 0 ? 2 : 0)),
+      clients_(world, seed % 2 == 0 ? format::redis_bucket : "", atomic_client_count - (seed % 2 == 0 ? 2 : 0)),
       verdict_(verdict) {}
 
 std::optional<std::pair<HostIndex, std::size_t>> AtomicWorkload::find_row(Coverage& coverage) {

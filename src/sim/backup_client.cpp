@@ -52,7 +52,7 @@ void BackupClient::summarize(std::uint32_t partition, api::Callback<std::vector<
   request<port::BackupReply>("backup.summary", gateway::op::Direct{summary}, std::move(then));
 }
 
-void BackupClient::scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+void BackupClient::scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
                         api::Callback<api::StoredPage> then) {
   port::BackupScanRequest page{
       {static_cast<std::uint16_t>(partition)}, Bytes(cursor), backup_page_items, {}, {}, ranges};

@@ -17,7 +17,7 @@ class BackupClient final : public backup::Cluster {
   BackupClient(Submit submit, std::function<WallTime()> clock) : submit_(std::move(submit)), clock_(std::move(clock)) {}
 
   void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override;
-  void scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+  void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
             api::Callback<api::StoredPage> then) override;
   void read(const gateway::large::Manifest& value, api::Range range, api::Callback<Bytes> then) override;
   void get(BytesView key, api::Callback<api::StoredState> then) override;

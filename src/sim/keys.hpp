@@ -4,7 +4,7 @@
 #include <optional>
 #include <set>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "sim/check/history.hpp"
 
 namespace starling::sim {

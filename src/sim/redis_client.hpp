@@ -11,7 +11,7 @@
 /// Operations on atomic keys as Redis commands, on database 0.
 namespace starling::sim {
 
-inline constexpr BytesView redis_bucket = "redis0";
+inline constexpr BytesView format::redis_bucket = "redis0";
 
 /// A reply without its framing. Nested arrays are flattened.
 struct RedisReply {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::storage {
 

@@ -10,7 +10,7 @@
 
 #include "base/ids.hpp"
 #include "causal/bitmap.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/bucket_size.hpp"
 #include "storage/collection_sizes.hpp"
 #include "storage/engine.hpp"

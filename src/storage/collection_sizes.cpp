@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ring/item.hpp"
+#include "format/item.hpp"
 
 namespace starling::storage {
 

@@ -11,8 +11,8 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "causal/object.hpp"
-#include "ring/backup_formats.hpp"
-#include "ring/key.hpp"
+#include "format/backup_formats.hpp"
+#include "format/key.hpp"
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
 #include "storage/healing_commands.hpp"
@@ -141,7 +141,7 @@ struct Scan {
   /// Returns every value empty, also the one inside an atomic register. Touch records and all metadata are kept, so the
   /// rows can be joined and their visibility decided. They must never be stored.
   bool names_only{};
-  ring::ScanRanges ranges{};  ///< if there are any, other rows are not read, and chunks only as with `names_only`
+  format::ScanRanges ranges{};  ///< if there are any, other rows are not read, and chunks only as with `names_only`
   bool summary{};             ///< returns ScanAnswer::summary instead of rows
   bool clients_only{};        ///< skips the reserved bucket
   /// The digests of rows that the reader has from another replica (known_rows.hpp). Matching rows are confirmed instead
@@ -163,7 +163,7 @@ struct ScanAnswer {
   ring::Key complete_to;
   causal::Object absent{};  ///< the state of each key that has no row, as in GetAnswer
   bool verified{};          ///< as in GetAnswer
-  Bytes summary{};          ///< an encoded ring::PartitionSummary; empty while the Merkle tree is incomplete
+  Bytes summary{};          ///< an encoded format::PartitionSummary; empty while the Merkle tree is incomplete
   /// Ascending positions in Scan::known: this replica has those rows with the same siblings.
   std::vector<std::uint32_t> confirmed{};
   causal::Seen seen{};  ///< of the partition, abbreviated, if ItemScan::reports_seen()

@@ -7,7 +7,7 @@
 
 #include "base/ids.hpp"
 #include "base/prefetch.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::storage {
 

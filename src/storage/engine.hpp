@@ -12,7 +12,7 @@
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/disk_reads.hpp"
 #include "storage/row_summary.hpp"
 

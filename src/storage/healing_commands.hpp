@@ -8,7 +8,7 @@
 #include "base/ids.hpp"
 #include "causal/object.hpp"
 #include "causal/seen.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 /// The commands with which replicas find what they lack, and prove what may go: part of
 /// storage::Command and storage::Answer. A Merkle tree (storage/merkle_tree.hpp) says whether two

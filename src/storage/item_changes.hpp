@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "causal/object.hpp"
+#include "format/key.hpp"
 #include "ring/change_memory.hpp"
-#include "ring/key.hpp"
 
 namespace starling::storage {
 

@@ -5,7 +5,7 @@
 
 #include "base/error.hpp"
 #include "causal/seen.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::storage {
 

@@ -6,9 +6,9 @@
 #include "base/byte_stream.hpp"
 #include "causal/codec.hpp"
 #include "causal/visibility.hpp"
-#include "ring/envelope.hpp"
-#include "ring/register_head.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/envelope.hpp"
+#include "format/register_head.hpp"
+#include "format/reserved_bucket.hpp"
 #include "storage/seal.hpp"
 
 namespace starling::storage {
@@ -54,7 +54,7 @@ Bytes take_value(PieceReader& row, const causal::Sibling& sibling, bool atomic) 
   if (causal::is_touch(sibling)) return Bytes(row.take([&](ByteReader& in) { in.bytes(size); }));
   bool has_value = false;
   Bytes kept;
-  if (atomic) kept = row.take([&](ByteReader& in) { has_value = ring::read_register_head(in).has_value; });
+  if (atomic) kept = row.take([&](ByteReader& in) { has_value = format::read_register_head(in).has_value; });
   row.skip(size - kept.size());
   if (has_value) kept += '\0';
   return kept;
@@ -94,13 +94,13 @@ RowContent content_of(BytesView key, BytesView row) {
     if (sibling.tombstone) continue;
     if (atomic) {
       ByteReader proposal(value);
-      const ring::RegisterHead head = ring::read_register_head(proposal);
+      const format::RegisterHead head = format::read_register_head(proposal);
       const std::pair ballot(head.epoch.value, sibling.hlc);
       if (ballot > top_ballot) content.live = head.has_value;
       top_ballot = std::max(top_ballot, ballot);
     } else if (causal::is_value(sibling)) {
       content.live = true;
-      const auto envelope = ring::open_envelope(value);
+      const auto envelope = format::open_envelope(value);
       if (envelope && envelope->manifest) content.chunk_bytes += envelope->manifest->bytes;
     }
   }

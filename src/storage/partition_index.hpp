@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/merkle_tree.hpp"
 
 namespace starling::storage {

@@ -13,24 +13,24 @@ void RecentChanges::add(Token token, std::uint64_t sum, std::uint64_t live) {
   if (const auto wanted = std::clamp(live / values_per_group, groups_min, groups_max); wanted > groups_.size()) {
     const auto known = list();
     groups_.assign(std::bit_ceil(wanted), {});
-    std::for_each(known.rbegin(), known.rend(), [this](ring::RecentChange change) { insert(change); });
+    std::for_each(known.rbegin(), known.rend(), [this](format::RecentChange change) { insert(change); });
   }
-  insert(ring::RecentChange::of(token, sum));
+  insert(format::RecentChange::of(token, sum));
 }
 
-void RecentChanges::insert(ring::RecentChange change) {
-  const std::uint64_t row = change.bits >> ring::RecentChange::sum_bits;
-  for (ring::RecentChange& entry : groups_[row & (groups_.size() - 1)]) {
+void RecentChanges::insert(format::RecentChange change) {
+  const std::uint64_t row = change.bits >> format::RecentChange::sum_bits;
+  for (format::RecentChange& entry : groups_[row & (groups_.size() - 1)]) {
     std::swap(entry, change);
-    if (change.bits >> ring::RecentChange::sum_bits == row) break;
+    if (change.bits >> format::RecentChange::sum_bits == row) break;
   }
 }
 
-std::vector<ring::RecentChange> RecentChanges::list() const {
-  std::vector<ring::RecentChange> changes;
+std::vector<format::RecentChange> RecentChanges::list() const {
+  std::vector<format::RecentChange> changes;
   changes.reserve(groups_.size() * Group().size());
   for (const Group& group : groups_)
-    for (const ring::RecentChange change : group)
+    for (const format::RecentChange change : group)
       if (change.bits != 0) changes.push_back(change);
   return changes;
 }

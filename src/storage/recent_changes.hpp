@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "ring/backup_formats.hpp"
+#include "format/backup_formats.hpp"
 
 namespace starling::storage {
 
@@ -14,13 +14,13 @@ class RecentChanges {
  public:
   /// Records a row's new sum. `live`: the values in the partition, of which it keeps about one in sixteen.
   void add(Token token, std::uint64_t sum, std::uint64_t live);
-  std::vector<ring::RecentChange> list() const;
+  std::vector<format::RecentChange> list() const;
 
  private:
   /// The newest change comes first. A row takes one entry, however often it is written.
-  using Group = std::array<ring::RecentChange, 4>;
+  using Group = std::array<format::RecentChange, 4>;
 
-  void insert(ring::RecentChange change);
+  void insert(format::RecentChange change);
 
   std::vector<Group> groups_;  ///< none, or a power of two
 };

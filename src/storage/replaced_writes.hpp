@@ -7,7 +7,7 @@
 
 #include "base/time.hpp"
 #include "causal/object.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/digest_cache.hpp"
 #include "storage/spilled_retries.hpp"
 

@@ -5,7 +5,7 @@
 #include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
-#include "ring/register_head.hpp"
+#include "format/register_head.hpp"
 #include "storage/bucket_index.hpp"
 #include "storage/known_rows.hpp"
 #include "storage/old_proposal.hpp"
@@ -37,7 +37,7 @@ std::size_t saved_by_compression(const ring::Key& key, const causal::Object& obj
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : object.siblings) {
     BytesView compressed = causal::is_compressed(sibling) ? BytesView(sibling.value) : BytesView();
-    if (ByteReader in(sibling.value); ring::is_register(key.kind) && ring::read_register_head(in).compressed)
+    if (ByteReader in(sibling.value); ring::is_register(key.kind) && format::read_register_head(in).compressed)
       compressed = in.sized_bytes();
     bytes += std::max(original_size(compressed), compressed.size()) - compressed.size();
   }
@@ -47,7 +47,7 @@ std::size_t saved_by_compression(const ring::Key& key, const causal::Object& obj
 /// Collects the rows of a Scan. A returned key says how far it has looked, as in RowPage::read().
 struct ScanReader {
   Engine& engine;
-  const ring::ScanRanges& ranges;
+  const format::ScanRanges& ranges;
   const causal::Seen& seen;
   KnownRows& known;
   std::vector<ScannedRow>& rows;
@@ -69,8 +69,8 @@ struct ScanReader {
     };
     if (!names.empty()) return read_named(page, take);
     if (ranges.empty()) return page.read(engine, take);
-    const ring::ScanRange whole{page.first, page.last};
-    for (const ring::ScanRange& range : ranges) {
+    const format::ScanRange whole{page.first, page.last};
+    for (const format::ScanRange& range : ranges) {
       page.first = std::max(range.first, whole.first);
       page.last = std::min(range.last, whole.last);
       if (page.last < std::max(page.first, page.after.token)) continue;
@@ -117,7 +117,7 @@ struct ScanReader {
     RowPage rest = page;
     rest.last = last;
     rest.needs = [&](Token token, const RowSummary& row) {
-      return ring::contains(ranges, token) && (!page.needs || page.needs(token, row));
+      return format::contains(ranges, token) && (!page.needs || page.needs(token, row));
     };
     (void)rest.read_rows(engine, [](const ring::Key&, BytesView) { return Verdict::passed_over; });
   }
@@ -199,7 +199,7 @@ Bytes Shard::summarize(PartitionId partition) {
   const Slot& slot = this->slot(partition);
   if (!slot.index || !slot.index->complete() || slot.damaged) return {};
   const MerkleTree& tree = slot.index->tree();
-  return ring::encode_summary(
+  return format::encode_summary(
       {{tree.partition().first, tree.partition().last}, tree.fold(tree.bits()), slot.recent.list()});
 }
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "causal/object.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/engine.hpp"
 
 namespace starling::storage {

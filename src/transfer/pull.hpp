@@ -6,8 +6,8 @@
 
 #include "causal/seen.hpp"
 #include "flow/timeout.hpp"
+#include "format/key.hpp"
 #include "port/step.hpp"
-#include "ring/key.hpp"
 #include "transfer/pace.hpp"
 
 namespace starling::transfer {

@@ -7,7 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "base/release.hpp"
-#include "wire/msgpack_head.hpp"
+#include "format/msgpack_head.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::wire {

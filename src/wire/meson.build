@@ -1,5 +1,5 @@
 wire_lib = static_library('wire',
-  'codec.cpp', 'frame.cpp', 'hello.cpp', 'boot_id.cpp', 'messages.cpp', 'msgpack_reader.cpp', 'msgpack_scan.cpp', 'stranger.cpp',
+  'codec.cpp', 'frame.cpp', 'hello.cpp', 'boot_id.cpp', 'messages.cpp', 'stranger.cpp',
   include_directories: src_include,
   dependencies: [base, ring, msgpack, fmt])
 wire = declare_dependency(link_with: wire_lib, include_directories: src_include, dependencies: [base, ring, msgpack, fmt])

@@ -143,7 +143,7 @@ struct ScanRequest {
   Duration ttl{};
   Token first{};  ///< without `after`, smaller tokens are skipped
   bool names_only{};  ///< an older replica sends the values all the same
-  Bytes ranges{};     ///< encoded ring::ScanRanges; an older replica sends the other rows too
+  Bytes ranges{};     ///< encoded format::ScanRanges; an older replica sends the other rows too
   bool summary{};     ///< as in storage::Scan; an older replica sends none
 
   // As in storage::Scan. An older replica sends the rows that these exclude.

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
+#include "format/msgpack_reader.hpp"
 #include "wire/fields.hpp"
-#include "wire/msgpack_reader.hpp"
 
 /// Reads the types that fields are made of, strictly: exact counts, ranges, enumerations.
 /// The mirror of write.hpp. Failure sticks to the reader.

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <array>
 
+#include "format/msgpack_head.hpp"
+#include "format/msgpack_packer.hpp"
 #include "wire/frame.hpp"
-#include "wire/msgpack_head.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::wire {
 

@@ -23,6 +23,8 @@ namespace starling::wire {
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 6;
+/// Nodes that speak only earlier versions do not know envelopes, and would show them to clients.
+inline constexpr Version envelope_version = 2;
 /// Nodes that speak this version can decode a ring with a policy.
 inline constexpr Version policy_version = 4;
 /// Nodes that speak this version keep retry records.

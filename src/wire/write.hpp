@@ -6,8 +6,8 @@
 #include <variant>
 #include <vector>
 
+#include "format/msgpack_packer.hpp"
 #include "wire/fields.hpp"
-#include "wire/msgpack_packer.hpp"
 
 /// Packs the types that fields are made of. Appends; copies each byte once, to where it is sent from.
 namespace starling::wire {

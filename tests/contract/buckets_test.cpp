@@ -8,7 +8,7 @@
 #include "atomic/register.hpp"
 #include "causal/visibility.hpp"
 #include "contract/store.hpp"
-#include "gateway/large/envelope.hpp"
+#include "format/large/envelope.hpp"
 #include "storage/bucket_index.hpp"
 #include "storage/row.hpp"
 #include "storage/sqlite/salvage_file.hpp"

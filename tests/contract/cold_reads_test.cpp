@@ -179,7 +179,7 @@ TEST_CASE("a scan of many small ranges reads them together") {
   ColdShard cold(1000);
   Scan scan{.last = end_of_ring, .rows_max = 1000, .bytes_max = 1'000'000};
   for (int i = 0; i < 200; ++i) scan.ranges.push_back({cold.key(i).token, cold.key(i).token});
-  std::ranges::sort(scan.ranges, {}, &ring::ScanRange::first);
+  std::ranges::sort(scan.ranges, {}, &format::ScanRange::first);
   CHECK(cold.run<ScanAnswer>(scan).rows.size() == 200);
   CHECK(cold.waits == 1);
 }

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 #include "sim/vfs/damage.hpp"
 #include "sim/vfs/log_files.hpp"
 #include "storage/bucket_index.hpp"

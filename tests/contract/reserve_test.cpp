@@ -2,7 +2,7 @@
 
 #include "causal/codec.hpp"
 #include "contract/store.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 
 /// What a shard does on a full disk, where its engine holds a reserve.
 namespace starling::test {

@@ -2,8 +2,8 @@
 
 #include "client/cluster_answer.hpp"
 #include "client/error.hpp"
+#include "format/msgpack_scan.hpp"
 #include "fuzz.hpp"
-#include "wire/msgpack_scan.hpp"
 
 /// What the client library is told by something that says it is a node.
 namespace starling::fuzz::answer_fuzzer {

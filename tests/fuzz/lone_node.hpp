@@ -3,9 +3,9 @@
 #include <map>
 #include <optional>
 
+#include "format/key.hpp"
 #include "gateway/msgpack/session.hpp"
 #include "node/node.hpp"
-#include "ring/key.hpp"
 #include "storage/memory/memory_engine.hpp"
 #include "storage/shard.hpp"
 

@@ -10,8 +10,9 @@
 #include "causal/compressed.hpp"
 #include "causal/context_token.hpp"
 #include "coordinator/scan_cursor.hpp"
+#include "format/large/envelope.hpp"
+#include "format/msgpack_reader.hpp"
 #include "fuzz.hpp"
-#include "gateway/large/envelope.hpp"
 #include "gateway/large/upload_token.hpp"
 #include "lone_node.hpp"
 #include "node/peer_book.hpp"
@@ -24,7 +25,6 @@
 #include "unit/gateway/test_client.hpp"
 #include "unit/wire/random_message.hpp"
 #include "wire/frame.hpp"
-#include "wire/msgpack_reader.hpp"
 
 /// Writes inputs for every fuzzer to begin with, made by the real encoders: DIR/<fuzzer>/seed-<n>.
 /// Where a format has changed, tools/fuzz --seed makes them anew.

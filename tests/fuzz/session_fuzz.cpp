@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "before_login.hpp"
+#include "format/msgpack_reader.hpp"
 #include "fuzz.hpp"
-#include "wire/msgpack_reader.hpp"
 
 /// The bytes of one client, in any splits, to a session whose node answers each request with one
 /// and the same short failure.

@@ -21,7 +21,8 @@ from together import check_together
 
 # Which rooms each room may include. Arrows run downward only (docs/internals/architecture.md).
 BASE = {"base"}
-VALUES = BASE | {"causal", "ring", "storage"}
+FORMAT = BASE | {"format"}
+VALUES = FORMAT | {"causal", "ring", "storage"}
 PORT = VALUES | {"wire", "port"}
 FLOW = PORT | {"flow"}
 PROTOCOL = {"membership", "topology", "coordinator", "replica", "handoff", "transfer", "repair", "recovery",
@@ -30,11 +31,12 @@ NODE = FLOW | PROTOCOL | {"node"}
 MAY_INCLUDE = {
     "base": BASE,
     "causal": BASE | {"causal"},
-    "ring": BASE | {"ring"},
+    "format": FORMAT,
+    "ring": FORMAT | {"ring"},
     "storage": VALUES,
     "wire": VALUES | {"wire"},
     "port": PORT,
-    "redis": BASE | {"ring", "wire", "redis"},
+    "redis": FORMAT | {"ring", "wire", "redis"},
     "flow": FLOW,
     **{room: FLOW | {room} for room in PROTOCOL},
     "repair": FLOW | {"transfer", "repair"},
@@ -44,31 +46,29 @@ MAY_INCLUDE = {
     "protocol": {"protocol"},
     "gateway": PORT | {"protocol", "redis", "gateway"},
     "links": PORT | {"links"},
-    "names": BASE | {"names"},
-    "security": BASE | {"text", "security"},
-    "runtime": NODE | {"protocol", "gateway", "links", "names", "redis", "security", "runtime"},
+    "os": BASE | {"os"},
+    "security": BASE | {"os", "security"},
+    "runtime": NODE | {"protocol", "gateway", "links", "os", "redis", "security", "runtime"},
     "sim": NODE | {"protocol", "gateway", "links", "redis", "backup", "sim"},
-    "client": VALUES | {"protocol", "wire", "names", "security", "client", "starling"},
-    "text": BASE | {"text"},
-    "backup": VALUES | {"atomic", "gateway", "redis", "client", "starling", "security", "text", "backup"},
+    "client": FORMAT | {"protocol", "os", "security", "client", "starling"},
+    "backup": VALUES | {"redis", "client", "starling", "security", "os", "backup"},
 }
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
                   "storage/boot_record.hpp", "storage/transient_records.hpp", "storage/fork_records.hpp",
                   "storage/write_memory.hpp",
                   "storage/known_rows.hpp", "storage/bucket_size.hpp", "storage/item_scan.hpp"}
-LARGE_FORMATS = {f"gateway/large/{name}.hpp" for name in ("chunks", "entry", "envelope", "index")}
 MAY_INCLUDE_ENGINES = {"storage", "runtime", "sim", "tools", "tests"}
 
 THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"sqlite3\.h", ("src/storage/sqlite/", "src/sim/vfs/", "tests/unit/storage/")),
     (r"uv\.h", ("src/runtime/", "src/client/")),
-    (r"msgpack.*", ("src/wire/", "src/gateway/", "tests/unit/wire/", "tests/unit/gateway/")),
+    (r"msgpack.*", ("src/format/", "src/wire/", "src/gateway/", "tests/unit/wire/", "tests/unit/gateway/")),
     (r"roaring/.*", ("src/causal/", "src/repair/", "src/precompiled/")),
     (r"spdlog/.*", ("src/runtime/", "tools/")),
     (r"xxhash\.h", ("src/base/",)),
     (r"zstd\.h", ("src/base/",)),
-    (r"zlib\.h", ("src/text/",)),
+    (r"zlib\.h", ("src/os/",)),
     (r"sodium.*", ("src/base/", "src/security/")),
     (r"openssl/sha\.h", ("src/security/", "src/redis/lua/")),
     (r"openssl/.*", ("src/security/", "tests/unit/security/")),
@@ -83,7 +83,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"fmt/.*", ("src/", "tools/", "tests/", "docs/")),
 ]
 
-CORE = ("base", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
+CORE = ("base", "format", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
         "transfer", "repair", "recovery", "atomic", "node", "gateway", "links", "redis", "flow")
 CORE_FORBIDDEN = [
     (r"\b(steady_clock|system_clock|high_resolution_clock|clock_gettime|gettimeofday)\b", "a clock in the core"),
@@ -124,11 +124,7 @@ def check_project_include(path: str, header: str):
         return None  # a header beside the file
     if target not in MAY_INCLUDE[room]:
         return f"{room} may not include {target}: arrows run downward only"
-    if room == "backup" and target == "gateway" and header not in LARGE_FORMATS | {"gateway/redis_buckets.hpp"}:
-        return "backup may include only the stored formats of large values and Redis's buckets from the gateway"
-    if room == "backup" and target == "atomic" and header != "atomic/receipts.hpp":
-        return "backup may include only the format of receipts from atomic"
-    if (room == "sim" or path.startswith("src/backup/core/")) and target in ("backup", "client", "text") \
+    if (room == "sim" or path.startswith("src/backup/core/")) and target in ("backup", "client", "os") \
             and not header.startswith("backup/core/"):
         return "simulated code may include only backup/core, which does no I/O"
     if target == "storage" and room not in MAY_INCLUDE_ENGINES and header not in STORAGE_VALUES:

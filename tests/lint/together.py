@@ -22,7 +22,7 @@ def groups_of(path: str, text: str) -> list[str]:
     namespace = NAMESPACE.search(text)
     if parts[0] == "tests":
         return [] if parts[1] == "fuzz" else ["/".join(parts[:-1])]  # each fuzzer has its own namespace
-    groups = ["/".join(parts[:2])] if len(parts) > 2 else ["tools/cli", "tools/bench"]
+    groups = ["/".join(parts[:2])] if len(parts) > 2 else ["tools/kvcli", "tools/kvbench"]
     return [f"{group} {namespace[1] if namespace else ''}" for group in groups]
 
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "sim/world.hpp"
 
 namespace starling::sim {

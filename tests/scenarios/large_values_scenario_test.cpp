@@ -4,9 +4,9 @@
 #include "base/byte_stream.hpp"
 #include "base/random.hpp"
 #include "changing.hpp"
+#include "format/reserved_bucket.hpp"
 #include "gateway/channel.hpp"
 #include "port/every_bucket.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "sim/file_clients.hpp"
 
 /// Large values while nodes are killed and the ring changes.

@@ -16,7 +16,7 @@ from backup_data_model_test import HOUR, call
 from backup_items_test import DECRYPT, ENCRYPT
 from every_client_test import starling
 
-# The stored form of "x" with the content type "a/b" (src/ring/envelope.hpp).
+# The stored form of "x" with the content type "a/b" (src/format/envelope.hpp).
 ENVELOPE = bytes.fromhex("ff089d652afa1d501237e16866058d5d") + b"\x92\xc4\x03a/b\xc0x"
 
 

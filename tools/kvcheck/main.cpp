@@ -6,8 +6,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "common/version.hpp"
 #include "kvcheck/judgement.hpp"
-#include "version.hpp"
 
 /// kvcheck: applies the simulator's rules to the history of a real cluster.
 

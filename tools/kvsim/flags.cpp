@@ -5,8 +5,8 @@
 #include <charconv>
 
 #include "base/duration_text.hpp"
+#include "common/version.hpp"
 #include "ring/ring.hpp"
-#include "version.hpp"
 
 namespace starling::kvsim {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 
 namespace starling::backup {
 

@@ -9,10 +9,10 @@ namespace starling::backup {
 namespace {
 
 /// Sorts ranges, and joins those that overlap or touch.
-ring::ScanRanges united(ring::ScanRanges ranges) {
+format::ScanRanges united(format::ScanRanges ranges) {
   std::ranges::sort(ranges, [](const auto& a, const auto& b) { return a.first.value < b.first.value; });
-  ring::ScanRanges result;
-  for (const ring::ScanRange& range : ranges) {
+  format::ScanRanges result;
+  for (const format::ScanRange& range : ranges) {
     if (!result.empty() && (range.first <= result.back().last || range.first.value - 1 == result.back().last.value))
       result.back().last = std::max(result.back().last, range.last);
     else
@@ -21,11 +21,11 @@ ring::ScanRanges united(ring::ScanRanges ranges) {
   return result;
 }
 
-ring::ScanRanges without(const ring::ScanRanges& ranges, const ring::ScanRanges& holes) {
-  ring::ScanRanges result;
-  for (ring::ScanRange rest : ranges) {
+format::ScanRanges without(const format::ScanRanges& ranges, const format::ScanRanges& holes) {
+  format::ScanRanges result;
+  for (format::ScanRange rest : ranges) {
     bool covered = false;
-    auto hole = std::ranges::lower_bound(holes, rest.first, {}, &ring::ScanRange::last);
+    auto hole = std::ranges::lower_bound(holes, rest.first, {}, &format::ScanRange::last);
     for (; !covered && hole != holes.end() && hole->first <= rest.last; ++hole) {
       if (rest.first < hole->first) result.push_back({rest.first, {hole->first.value - 1}});
       covered = rest.last <= hole->last;
@@ -40,13 +40,13 @@ ring::ScanRanges without(const ring::ScanRanges& ranges, const ring::ScanRanges&
 
 ChangeSearch::ChangeSearch(IndexCursor base, const std::vector<Bytes>& summaries) : base_(std::move(base)) {
   for (const Bytes& bytes : summaries) {
-    auto summary = ring::decode_summary(bytes);
+    auto summary = format::decode_summary(bytes);
     if (!summary) {
       replicas_.clear();
       break;
     }
     // Replicas are mostly equal, and are then compared once.
-    const auto equal = std::ranges::find(replicas_, summary->leaves, &ring::PartitionSummary::leaves);
+    const auto equal = std::ranges::find(replicas_, summary->leaves, &format::PartitionSummary::leaves);
     if (equal == replicas_.end())
       replicas_.push_back(*std::move(summary));
     else
@@ -55,12 +55,12 @@ ChangeSearch::ChangeSearch(IndexCursor base, const std::vector<Bytes>& summaries
   subtract(base_.seek({0}).index.rows);
   while (base_.window().tokens.last != all_tokens.last)
     subtract(base_.seek({base_.window().tokens.last.value + 1}).index.rows);
-  pass_ = replicas_.empty() ? ring::ScanRanges{all_tokens} : recent_changes();
+  pass_ = replicas_.empty() ? format::ScanRanges{all_tokens} : recent_changes();
   next_batch();
 }
 
 void ChangeSearch::subtract(std::span<const RowIndex::Row> rows) {
-  for (ring::PartitionSummary& replica : replicas_) {
+  for (format::PartitionSummary& replica : replicas_) {
     const int bits = replica.leaf_bits();
     const std::size_t leaves = replica.leaves.size();
     for (const RowIndex::Row& row : rows)
@@ -69,12 +69,12 @@ void ChangeSearch::subtract(std::span<const RowIndex::Row> rows) {
   }
 }
 
-ring::ScanRanges ChangeSearch::recent_changes() {
-  ring::ScanRanges ranges;
-  for (ring::PartitionSummary& replica : replicas_) {
-    std::ranges::sort(replica.recent, {}, &ring::RecentChange::bits);
+format::ScanRanges ChangeSearch::recent_changes() {
+  format::ScanRanges ranges;
+  for (format::PartitionSummary& replica : replicas_) {
+    std::ranges::sort(replica.recent, {}, &format::RecentChange::bits);
     const int bits = replica.leaf_bits();
-    for (const ring::RecentChange change : replica.recent) {
+    for (const format::RecentChange change : replica.recent) {
       const auto leaf = (change.bits - replica.tokens.first.value) >> bits;
       if (leaf >= replica.leaves.size() || replica.leaves[leaf] == 0) continue;
       const auto saved = base_.seek(change.tokens().first).index.within(change.tokens());
@@ -84,9 +84,9 @@ ring::ScanRanges ChangeSearch::recent_changes() {
   return united(std::move(ranges));
 }
 
-ring::ScanRanges ChangeSearch::differing_leaves() const {
-  ring::ScanRanges ranges;
-  for (const ring::PartitionSummary& replica : replicas_) {
+format::ScanRanges ChangeSearch::differing_leaves() const {
+  format::ScanRanges ranges;
+  for (const format::PartitionSummary& replica : replicas_) {
     const std::uint64_t width = std::uint64_t{1} << replica.leaf_bits();
     const std::uint64_t first = replica.tokens.first.value;
     const auto at = [&](std::uint64_t offset) {
@@ -108,10 +108,10 @@ void ChangeSearch::next_batch() {
   if (next_ == pass_.size()) return;
   reached_ = settled_ = pass_[next_].first;
   const Token last = base_.seek(reached_).tokens.last;
-  while (next_ < pass_.size() && pass_[next_].first <= last && batch_.size() < ring::scan_ranges_max)
+  while (next_ < pass_.size() && pass_[next_].first <= last && batch_.size() < format::scan_ranges_max)
     batch_.push_back(pass_[next_++]);
   if (batch_.back().last <= last) return;
-  const ring::ScanRange rest{{last.value + 1}, batch_.back().last};
+  const format::ScanRange rest{{last.value + 1}, batch_.back().last};
   batch_.back().last = pass_[next_ - 1].last = last;
   pass_.insert(pass_.begin() + static_cast<std::ptrdiff_t>(next_), rest);
 }
@@ -120,7 +120,7 @@ bool ChangeSearch::is_changed(const RowIndex::Row& row) const {
   const auto saved = base_.window().index.within({{row.token}, {row.token}});
   if (saved.empty()) return row.sum != 0;
   // Keys that share a token can only be dropped together, so all are saved again.
-  return saved.size() > 1 || row.sum != saved.front().sum || row.sum == ring::unknown_sum;
+  return saved.size() > 1 || row.sum != saved.front().sum || row.sum == format::unknown_sum;
 }
 
 void ChangeSearch::add(const RowIndex::Row& row) {
@@ -133,8 +133,8 @@ void ChangeSearch::add(const RowIndex::Row& row) {
 
 void ChangeSearch::drop_missing(Token last) {
   std::vector<RowIndex::Row> negated;
-  for (const ring::ScanRange& range : batch_) {
-    const ring::ScanRange tokens{std::max(range.first, settled_), std::min(range.last, last)};
+  for (const format::ScanRange& range : batch_) {
+    const format::ScanRange tokens{std::max(range.first, settled_), std::min(range.last, last)};
     for (const RowIndex::Row& row : base_.window().index.within(tokens)) {
       if (std::ranges::binary_search(unchanged_, row.token)) continue;
       index_.dropped.push_back(row.token);

@@ -20,7 +20,7 @@ class ChangeSearch {
   ChangeSearch(IndexCursor base, const std::vector<Bytes>& summaries);
 
   /// Returns the ranges to read next; none at the end. No token is in two of them.
-  const ring::ScanRanges& batch() const { return batch_; }
+  const format::ScanRanges& batch() const { return batch_; }
   /// Returns whether a row of the batch differs from the base, and so has to be saved.
   bool is_changed(const RowIndex::Row& row) const;
   /// Records a row of the batch. Call once for each, in order.
@@ -35,18 +35,18 @@ class ChangeSearch {
  private:
   /// Subtracts saved rows from each replica's leaves.
   void subtract(std::span<const RowIndex::Row> rows);
-  ring::ScanRanges recent_changes();
-  ring::ScanRanges differing_leaves() const;
+  format::ScanRanges recent_changes();
+  format::ScanRanges differing_leaves() const;
   void next_batch();
   /// Drops the base's rows in the batch from `settled_` through this token, unless they were found unchanged.
   void drop_missing(Token last);
 
   IndexCursor base_;
   RowIndex index_;
-  std::vector<ring::PartitionSummary> replicas_;  ///< with the saved rows subtracted; none in the last pass
-  ring::ScanRanges pass_;
+  std::vector<format::PartitionSummary> replicas_;  ///< with the saved rows subtracted; none in the last pass
+  format::ScanRanges pass_;
   std::size_t next_{};  ///< in `pass_`
-  ring::ScanRanges batch_;
+  format::ScanRanges batch_;
   std::vector<std::uint64_t> unchanged_;  ///< tokens of the batch
   Token reached_{};                       ///< this pass has no more rows below it
   Token settled_{};                       ///< the base's rows below it are kept or dropped

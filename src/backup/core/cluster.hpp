@@ -4,8 +4,8 @@
 
 #include "base/bytes.hpp"
 #include "base/time.hpp"
-#include "gateway/large/envelope.hpp"
-#include "ring/backup_formats.hpp"
+#include "format/backup_formats.hpp"
+#include "format/large/envelope.hpp"
 #include "starling/backup.hpp"
 
 namespace starling::backup {
@@ -20,7 +20,7 @@ class Cluster {
 
   virtual void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) = 0;
   /// Is Backup::read_ranges(), or without ranges Backup::read().
-  virtual void scan(std::uint32_t partition, const ring::ScanRanges& ranges, BytesView cursor,
+  virtual void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
                     api::Callback<api::StoredPage> then) = 0;
   virtual void read(const large::Manifest& value, api::Range range, api::Callback<Bytes> then) = 0;
   virtual void get(BytesView key, api::Callback<api::StoredState> then) = 0;

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "gateway/large/chunks.hpp"
-#include "gateway/large/index.hpp"
+#include "format/large/chunks.hpp"
+#include "format/large/index.hpp"
 
 namespace starling::backup {
 namespace {

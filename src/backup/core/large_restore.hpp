@@ -4,7 +4,7 @@
 
 #include "backup/core/catalog.hpp"
 #include "backup/core/steps.hpp"
-#include "gateway/large/entry.hpp"
+#include "format/large/entry.hpp"
 
 namespace starling::backup {
 

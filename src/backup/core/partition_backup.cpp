@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::backup {
 namespace {
@@ -25,7 +25,7 @@ void PartitionBackup::next(api::Callback<Block> then) {
     return;
   }
   if (pending_.empty()) {
-    ring::ScanRanges ranges = search_ ? search_->batch() : ring::ScanRanges();
+    format::ScanRanges ranges = search_ ? search_->batch() : format::ScanRanges();
     if (single_pass_ && !search_) ranges.push_back(all_tokens);
     cluster_.scan(partition_, ranges, cursor_,
                   [this, then = std::move(then)](api::Result<api::StoredPage> page) mutable {
@@ -46,7 +46,7 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
   const auto compresses = [&](const Record& record) {
     return page.compressed && !uncompressed_.contains(ring::Key{.bytes = record.key, .token = {}}.bucket());
   };
-  page.sums.resize(page.items.size(), ring::unknown_sum);  // an older node sends none
+  page.sums.resize(page.items.size(), format::unknown_sum);  // an older node sends none
   for (std::size_t i = 0; i < page.items.size(); ++i) {
     Record& record = page.items[i];
     rows_.push_back({ring::token_of(record.key).value, page.sums[i]});
@@ -61,7 +61,7 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
         Progress& progress = progress_[value.upload];
         progress.compress = compresses(record);
         if (progress.failures >= read_failures_max)
-          rows_.back().sum = ring::unknown_sum;  // the next backup tries again
+          rows_.back().sum = format::unknown_sum;  // the next backup tries again
         else if (progress.bytes < value.bytes)
           pending_.push_back(value);
       }

@@ -6,8 +6,8 @@
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
 #include "causal/visibility.hpp"
-#include "gateway/large/chunks.hpp"
-#include "ring/backup_formats.hpp"
+#include "format/backup_formats.hpp"
+#include "format/large/chunks.hpp"
 
 namespace starling::backup {
 
@@ -52,7 +52,7 @@ api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
 
 bool has_compressed_value(const Record& record, bool atomic) {
   return std::ranges::any_of(record.states, [&](BytesView state) {
-    if (atomic) return ring::decode_saved_register(state).value_or(ring::SavedRegister()).compressed;
+    if (atomic) return format::decode_saved_register(state).value_or(format::SavedRegister()).compressed;
     ByteReader in(state);
     BytesView value;
     for (std::uint64_t left = causal::skip_to_siblings(in); left > 0 && !in.failed(); --left)
@@ -63,12 +63,12 @@ bool has_compressed_value(const Record& record, bool atomic) {
 
 void compress_atomic(Record& record) {
   for (Bytes& state : record.states) {
-    auto saved = ring::decode_saved_register(state);
+    auto saved = format::decode_saved_register(state);
     const auto compressed = saved && !saved->compressed ? compress(saved->value) : std::nullopt;
     if (!compressed) continue;
     saved->value = *compressed;
     saved->compressed = true;
-    state = ring::encode_saved_register(*saved);
+    state = format::encode_saved_register(*saved);
   }
 }
 

@@ -7,7 +7,7 @@
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::backup {
 namespace {
@@ -39,7 +39,7 @@ void RowIndex::inherit(RowIndex older, std::size_t depth) {
   std::ranges::set_union(newer, older.dropped, std::back_inserter(dropped));
 }
 
-std::span<const RowIndex::Row> RowIndex::within(ring::ScanRange range) const {
+std::span<const RowIndex::Row> RowIndex::within(format::ScanRange range) const {
   const Row* const end = rows.data() + rows.size();
   const Row* first =
       std::partition_point(rows.data(), end, [&](const Row& row) { return row.token < range.first.value; });
@@ -54,7 +54,7 @@ bool RowIndex::is_current(BytesView key, std::size_t depth) const {
   return std::ranges::count(within({token, token}), depth, &Row::depth) > 0;
 }
 
-RowIndex RowIndex::slice(ring::ScanRange range) const {
+RowIndex RowIndex::slice(format::ScanRange range) const {
   const auto found = within(range);
   return {{found.begin(), found.end()},
           {std::ranges::lower_bound(dropped, range.first.value), std::ranges::upper_bound(dropped, range.last.value)}};

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "backup/core/records.hpp"
-#include "ring/backup_formats.hpp"
+#include "format/backup_formats.hpp"
 
 namespace starling::backup {
 
@@ -19,7 +19,7 @@ namespace starling::backup {
 struct RowIndex {
   struct Row {
     std::uint64_t token{};
-    std::uint64_t sum{};  ///< see ring/backup_formats.hpp
+    std::uint64_t sum{};  ///< see format/backup_formats.hpp
     std::size_t depth{};  ///< the row's record is so many backups back in the chain
   };
   std::vector<Row> rows;               ///< ordered by token
@@ -34,24 +34,24 @@ struct RowIndex {
 
   /// Adds the rows that still count of the next older backup, which is `depth` backups back.
   void inherit(RowIndex older, std::size_t depth);
-  std::span<const Row> within(ring::ScanRange range) const;
+  std::span<const Row> within(format::ScanRange range) const;
   /// Returns whether the key's record in the backup at this depth is its current one.
   bool is_current(BytesView key, std::size_t depth) const;
   /// Returns a copy of the entries with these tokens.
-  RowIndex slice(ring::ScanRange range) const;
+  RowIndex slice(format::ScanRange range) const;
   /// Removes the entries below a token and returns them in order, if there are at least `entries_min`. Leaves the
   /// others unordered until sort().
   std::optional<RowIndex> take_part(Token below, std::size_t entries_min);
   void sort();
 };
 
-inline constexpr ring::ScanRange all_tokens{{0}, {UINT64_MAX}};
+inline constexpr format::ScanRange all_tokens{{0}, {UINT64_MAX}};
 
 /// Holds one window of an index at a time. Visiting tokens in ascending order loads each window once.
 class IndexCursor {
  public:
   struct Window {
-    ring::ScanRange tokens = all_tokens;
+    format::ScanRange tokens = all_tokens;
     RowIndex index{};
   };
   /// Returns a window that contains the token.

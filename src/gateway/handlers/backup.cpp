@@ -33,7 +33,7 @@ Action decode_backup_read(Arguments& arguments, Options& options) {
 Action decode_backup_ranges(Arguments& arguments, Options& options) {
   port::BackupScanRequest scan = backup_scan_of(arguments, options);
   scan.compressed = true;
-  scan.ranges = arguments.value_or_fail(ring::decode_ranges(arguments.bytes(protocol::token_ranges)));
+  scan.ranges = arguments.value_or_fail(format::decode_ranges(arguments.bytes(protocol::token_ranges)));
   if (scan.ranges.empty()) scan.ranges.push_back({{0}, {UINT64_MAX}});
   return op::Direct{std::move(scan)};
 }

@@ -2,8 +2,8 @@
 
 #include <span>
 
+#include "format/msgpack_packer.hpp"
 #include "gateway/arguments.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::gateway {
 

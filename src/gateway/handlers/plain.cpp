@@ -1,7 +1,7 @@
+#include "format/msgpack_reader.hpp"
 #include "gateway/decode.hpp"
 #include "gateway/describe.hpp"
 #include "gateway/handlers/handler.hpp"
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 
 namespace starling::gateway::large {
 

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "gateway/large/upload_id.hpp"
+#include "format/large/upload_id.hpp"
 
 namespace starling::gateway::large {
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/hash.hpp"
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 
 namespace starling::gateway::large {
 

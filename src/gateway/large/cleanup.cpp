@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
+#include "format/large/index.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/find_end.hpp"
-#include "gateway/large/index.hpp"
 #include "gateway/large/sweep.hpp"
 
 namespace starling::gateway::large {

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "gateway/large/entry.hpp"
+#include "format/large/entry.hpp"
 #include "gateway/task.hpp"
 
 /// Finds unfinished uploads and deletes their chunks.

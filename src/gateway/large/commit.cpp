@@ -9,8 +9,8 @@
 #include "base/crc32.hpp"
 #include "base/error_table.hpp"
 #include "base/request_name.hpp"
+#include "format/large/chunks.hpp"
 #include "gateway/large/chunk_write.hpp"
-#include "gateway/large/chunks.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/find_end.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "gateway/large/entry.hpp"
+#include "format/large/entry.hpp"
 #include "gateway/task.hpp"
 
 namespace starling::gateway::large {

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 
 namespace starling::gateway::large {
 

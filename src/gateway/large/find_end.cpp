@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include "format/large/chunks.hpp"
 #include "gateway/large/chunk_write.hpp"
-#include "gateway/large/chunks.hpp"
 #include "gateway/large/commit.hpp"
 
 namespace starling::gateway::large {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/large/checksum.hpp"
-#include "wire/msgpack_packer.hpp"
-#include "wire/msgpack_reader.hpp"
+#include "format/large/checksum.hpp"
+#include "format/msgpack_packer.hpp"
+#include "format/msgpack_reader.hpp"
 
 namespace starling::gateway::large {
 

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/hash.hpp"
-#include "gateway/large/envelope.hpp"
+#include "format/large/envelope.hpp"
 #include "gateway/large/upload_token.hpp"
 
 /// Chunks are addressed by upload id alone. A MAC ties the id to a key, whose bucket decides who may use it.

@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <utility>
 
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
+#include "format/large/index.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
-#include "gateway/large/index.hpp"
 
 namespace starling::gateway::large {
 

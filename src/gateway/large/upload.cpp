@@ -11,11 +11,11 @@
 #include <fmt/format.h>
 
 #include "base/hash.hpp"
+#include "format/large/chunks.hpp"
+#include "format/large/index.hpp"
 #include "gateway/large/chunk_write.hpp"
-#include "gateway/large/chunks.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/find_end.hpp"
-#include "gateway/large/index.hpp"
 
 namespace starling::gateway::large {
 
@@ -251,7 +251,7 @@ class Upload final : public Task::State {
 
 void begin_upload(Task& task, const ring::Key& key, const Declared& declared, Then<const UploadToken&> then) {
   const Gateway& gateway = task.gateway();
-  if (const std::string older = gateway.older_member(envelopes_since); !older.empty())
+  if (const std::string older = gateway.older_member(wire::envelope_version); !older.empty())
     return task.fail(
         {ErrorCode::unsupported,
          fmt::format("node {} runs a release that does not support values of more than 8 MiB: upgrade it first",

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "base/hash.hpp"
-#include "gateway/large/upload_id.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
+#include "format/large/upload_id.hpp"
 
 namespace starling::gateway::large {
 

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "base/release.hpp"
+#include "format/msgpack_packer.hpp"
+#include "format/msgpack_reader.hpp"
 #include "gateway/answer.hpp"
 #include "gateway/decode.hpp"
-#include "wire/msgpack_packer.hpp"
-#include "wire/msgpack_reader.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::gateway {

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "base/slot_table.hpp"
+#include "format/msgpack_scan.hpp"
 #include "gateway/conversation.hpp"
 #include "gateway/msgpack/client_clock.hpp"
 #include "gateway/older_export.hpp"
-#include "wire/msgpack_scan.hpp"
 
 namespace starling::gateway {
 

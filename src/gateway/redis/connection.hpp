@@ -3,20 +3,20 @@
 #include <cstdint>
 #include <string>
 
+#include "format/redis_buckets.hpp"
 #include "gateway/channel.hpp"
 #include "gateway/redis/parser.hpp"
 #include "gateway/redis/server.hpp"
-#include "gateway/redis_buckets.hpp"
 #include "redis/resp.hpp"
 
 namespace starling::gateway::redis {
 
-inline constexpr int databases = redis_databases;
+inline constexpr int databases = format::redis_databases;
 
 /// Clients choose their commands by this version.
 inline constexpr std::string_view redis_version = "7.0.0";
 
-inline Bytes bucket_of(int database) { return redis_bucket(database); }
+inline Bytes bucket_of(int database) { return format::redis_bucket(database); }
 
 /// The state that a client sets on its connection.
 struct Connection {

@@ -49,7 +49,7 @@ void Job::measure(const Then<const Sizes&>& then) {
   const auto on_result = [then](Outcome&& outcome) {
     Sizes sizes{};
     for (const wire::BucketSize& size : std::get<port::BucketsReply>(outcome).sizes.value())
-      for (int database = 0; database < databases && is_redis_bucket(size.name); ++database)
+      for (int database = 0; database < databases && format::is_redis_bucket(size.name); ++database)
         if (size.name == bucket_of(database)) sizes.at(database) = size;
     for (wire::BucketSize& size : sizes) size.keys -= std::min(size.items, size.keys);
     then(sizes);

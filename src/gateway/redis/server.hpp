@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "format/redis_buckets.hpp"
 #include "gateway/gateway.hpp"
-#include "gateway/redis_buckets.hpp"
 #include "redis/script_budget.hpp"
 
 namespace starling::gateway::redis {
@@ -66,7 +66,7 @@ class Server {
   wire::Usage usage{};
 
   Counters counters{};
-  std::array<Sample, redis_databases> samples{};
+  std::array<Sample, format::redis_databases> samples{};
   ScriptCache scripts;
   starling::redis::ScriptBudget budget;  ///< for checking scripts, and running those without a key
 

@@ -1,8 +1,8 @@
 #include <bit>
 
+#include "format/msgpack_head.hpp"
+#include "format/msgpack_packer.hpp"
 #include "redis/lua/libraries.hpp"
-#include "wire/msgpack_head.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::redis::lua {
 

@@ -17,7 +17,7 @@ AddressWatch::AddressWatch(Loop& loop, const Settings& settings, Endpoints curre
       current_(std::move(current)),
       moved_(std::move(moved)),
       watched_(endpoint_host_names(settings)),
-      names_(loop, [this](const names::Answer& answer) { on_answer(answer); }),
+      names_(loop, [this](const os::Answer& answer) { on_answer(answer); }),
       timer_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }) {
   if (watched_.empty()) return;
   timer_->data = this;
@@ -28,7 +28,7 @@ AddressWatch::AddressWatch(Loop& loop, const Settings& settings, Endpoints curre
   uv_timer_start(timer_.get(), look_up, own_lookup_period_ms, own_lookup_period_ms);
 }
 
-void AddressWatch::on_answer(const names::Answer& answer) {
+void AddressWatch::on_answer(const os::Answer& answer) {
   auto addresses = addresses_of(answer);
   if (addresses.empty()) return;
   hosts_[answer.host] = std::move(addresses);

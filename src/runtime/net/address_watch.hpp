@@ -16,7 +16,7 @@ class AddressWatch {
   AddressWatch(Loop& loop, const Settings& settings, Endpoints current, Moved moved);
 
  private:
-  void on_answer(const names::Answer& answer);
+  void on_answer(const os::Answer& answer);
 
   const Settings& settings_;
   Endpoints current_;

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/address.hpp"
-#include "names/look_ups.hpp"
+#include "os/look_ups.hpp"
 #include "runtime/handle.hpp"
 #include "runtime/loop.hpp"
 
@@ -14,17 +14,17 @@ namespace starling::runtime {
 /// Resolves host names asynchronously and delivers the results on the event loop.
 class HostNames {
  public:
-  HostNames(Loop& loop, std::function<void(const names::Answer&)> on_answer);
+  HostNames(Loop& loop, std::function<void(const os::Answer&)> on_answer);
 
   void ask(const std::string& host) { look_ups_.ask(host); }
 
  private:
-  std::function<void(const names::Answer&)> on_answer_;
+  std::function<void(const os::Answer&)> on_answer_;
   Handle<uv_async_t> answered_;
-  names::LookUps look_ups_;  ///< destroyed first, since it wakes the loop
+  os::LookUps look_ups_;  ///< destroyed first, since it wakes the loop
 };
 
 /// Returns an answer's addresses without ports, omitting link-local ones.
-std::vector<Address> addresses_of(const names::Answer& answer);
+std::vector<Address> addresses_of(const os::Answer& answer);
 
 }  // namespace starling::runtime

@@ -23,7 +23,7 @@ Resolver::Resolver(Loop& loop, EventSink& sink, Log& log, const std::vector<std:
     : sink_(sink),
       log_(log),
       reaches_(std::move(reaches)),
-      names_(loop, [this](const names::Answer& answer) { on_answer(answer); }),
+      names_(loop, [this](const os::Answer& answer) { on_answer(answer); }),
       again_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }) {
   again_->data = this;
   take(seeds);
@@ -69,7 +69,7 @@ void Resolver::look_up() {
       names_.ask(seed.at.host);
 }
 
-void Resolver::on_answer(const names::Answer& answer) {
+void Resolver::on_answer(const os::Answer& answer) {
   bool moved = false;
   for (Named& seed : named_) {
     if (seed.at.host != answer.host) continue;
@@ -81,7 +81,7 @@ void Resolver::on_answer(const names::Answer& answer) {
 }
 
 /// While a name cannot be looked up its last addresses are good enough.
-void Resolver::update(Named& seed, const names::Answer& answer) {
+void Resolver::update(Named& seed, const os::Answer& answer) {
   auto addresses = addresses_of(answer);
   const std::string name = fmt::format("{}:{}", seed.at.host, seed.at.port);
   if (addresses.empty()) {

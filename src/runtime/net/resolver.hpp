@@ -41,8 +41,8 @@ class Resolver {
   void take(const std::vector<std::string>& seeds);
   std::vector<Address> known() const;
   void look_up();
-  void on_answer(const names::Answer& answer);
-  void update(Named& seed, const names::Answer& answer);
+  void on_answer(const os::Answer& answer);
+  void update(Named& seed, const os::Answer& answer);
 
   EventSink& sink_;
   Log& log_;

@@ -25,7 +25,7 @@ class StartupResolver {
       : log_(log),
         unresolved_(names.begin(), names.end()),
         next_warning_(loop_.now() + first_resolve_warning),
-        names_(loop_, [this](const names::Answer& answer) { on_answer(answer); }),
+        names_(loop_, [this](const os::Answer& answer) { on_answer(answer); }),
         retry_timer_([this](uv_timer_t* timer) { return uv_timer_init(loop_.get(), timer); }),
         signals_(loop_, [this] {
           stopped_ = true;
@@ -55,7 +55,7 @@ class StartupResolver {
                     fmt::join(unresolved_, " and "), last_error_.empty() ? "" : " (" + last_error_ + ")"));
   }
 
-  void on_answer(const names::Answer& answer) {
+  void on_answer(const os::Answer& answer) {
     last_error_ = answer.why;
     auto addresses = addresses_of(answer);
     if (addresses.empty()) return;

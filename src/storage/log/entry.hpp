@@ -6,7 +6,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 #include "storage/log/place.hpp"
 
 namespace starling::storage::log {

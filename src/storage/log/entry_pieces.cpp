@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ring/item.hpp"
+#include "format/item.hpp"
 #include "storage/outline.hpp"
 
 namespace starling::storage::log {

@@ -7,7 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "base/release.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 #include "storage/log/entry_pieces.hpp"
 #include "storage/log/file_names.hpp"
 #include "storage/log/manifest.hpp"

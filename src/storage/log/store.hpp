@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "storage/log/index.hpp"
 #include "storage/log/log.hpp"
 #include "storage/log/saved_index.hpp"

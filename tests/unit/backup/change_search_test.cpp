@@ -36,7 +36,7 @@ struct SearchScene {
   }
   Bytes summary() { return run<storage::ScanAnswer>(storage::Scan{.rows_max = 1, .summary = true}).summary; }
 
-  std::vector<RowIndex::Row> scan(const ring::ScanRanges& ranges) {
+  std::vector<RowIndex::Row> scan(const format::ScanRanges& ranges) {
     std::vector<RowIndex::Row> rows;
     storage::Scan next{
         .last = highest_token, .rows_max = 5, .bytes_max = chain.size() % 2 == 0 ? 100U : 1000U, .ranges = ranges};
@@ -58,7 +58,7 @@ struct SearchScene {
   IndexCursor base() const {
     if (!items) return whole_index();
     return IndexCursor([whole = whole_index()](Token token) {
-      ring::ScanRange tokens = all_tokens;
+      format::ScanRange tokens = all_tokens;
       for (std::size_t i = 0; i < whole.rows.size(); i += 30) {
         const Token bound{whole.rows[i].token};
         if (bound < token) tokens.first = {bound.value + 1};
@@ -83,7 +83,7 @@ struct SearchScene {
       saved.dropped.insert(saved.dropped.end(), part.dropped.begin(), part.dropped.end());
     };
     for (rows_read = 0; !search.batch().empty(); search.finish_batch()) {
-      for (const RowIndex::Row& row : scan(ring::decode_ranges(ring::encode_ranges(search.batch())).value())) {
+      for (const RowIndex::Row& row : scan(format::decode_ranges(format::encode_ranges(search.batch())).value())) {
         search.add(row);
         ++rows_read;
         if (const auto part = items ? search.take_part(10) : std::nullopt) append(*part);
@@ -141,8 +141,8 @@ TEST_CASE_FIXTURE(SearchScene, "a chain follows writes, reaped deletes and resta
 }
 
 TEST_CASE("a key that shares its token with a deleted one is saved again") {
-  ChangeSearch search(RowIndex{{{5, 10}, {5, 20}, {6, ring::unknown_sum}, {7, 30}}, {}}, {});
-  for (const RowIndex::Row row : {RowIndex::Row{5, 20}, {6, ring::unknown_sum}, {7, 30}}) search.add(row);
+  ChangeSearch search(RowIndex{{{5, 10}, {5, 20}, {6, format::unknown_sum}, {7, 30}}, {}}, {});
+  for (const RowIndex::Row row : {RowIndex::Row{5, 20}, {6, format::unknown_sum}, {7, 30}}) search.add(row);
   search.finish_batch();
   const RowIndex index = search.take_index();
   CHECK(index.rows.size() == 2);
@@ -157,8 +157,8 @@ TEST_CASE("a damaged index and invalid ranges are refused") {
     damaged[at] ^= 1;
     CHECK_FALSE(decode_index(damaged));
   }
-  CHECK_FALSE(ring::decode_ranges("short"));
-  CHECK_FALSE(ring::decode_ranges(ring::encode_ranges({{{1}, {5}}, {{5}, {9}}})));
+  CHECK_FALSE(format::decode_ranges("short"));
+  CHECK_FALSE(format::decode_ranges(format::encode_ranges({{{1}, {5}}, {{5}, {9}}})));
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "backup/core/partition_backup.hpp"
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 #include "gateway/methods.hpp"
 #include "stepped_store.hpp"
 

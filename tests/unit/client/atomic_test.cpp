@@ -4,7 +4,7 @@
 #include <latch>
 
 #include "client/cluster_view.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "scripted_node.hpp"
 #include "starling/lock.hpp"
 #include "starling/watch.hpp"

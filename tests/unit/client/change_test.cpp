@@ -3,8 +3,8 @@
 #include <array>
 
 #include "fake_node.hpp"
+#include "format/msgpack_packer.hpp"
 #include "starling/client.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::client {
 namespace {

@@ -1,7 +1,7 @@
 #include "starling/collection.hpp"
 
 #include "client/cluster_view.hpp"
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "scripted_node.hpp"
 #include "starling/mirror.hpp"
 

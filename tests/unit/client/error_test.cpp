@@ -3,7 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "client/retry.hpp"
-#include "wire/msgpack_packer.hpp"
+#include "format/msgpack_packer.hpp"
 
 namespace starling::client {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "base/ensure.hpp"
 #include "client/fields.hpp"
+#include "format/msgpack_scan.hpp"
 #include "support/free_port.hpp"
-#include "wire/msgpack_scan.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::client {

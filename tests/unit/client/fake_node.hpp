@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "format/msgpack_packer.hpp"
+#include "format/msgpack_reader.hpp"
 #include "security/tls.hpp"
-#include "wire/msgpack_packer.hpp"
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::client {
 

@@ -1,6 +1,6 @@
 #include "base/error_table.hpp"
+#include "format/reserved_bucket.hpp"
 #include "port/complete_read.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "world.hpp"
 
 using namespace starling;

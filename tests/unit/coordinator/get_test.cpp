@@ -1,4 +1,4 @@
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 #include "world.hpp"
 
 using namespace starling;

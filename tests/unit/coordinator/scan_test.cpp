@@ -3,9 +3,9 @@
 
 #include "atomic/register.hpp"
 #include "coordinator/scan_page.hpp"
+#include "format/reserved_bucket.hpp"
 #include "port/every_bucket.hpp"
 #include "ring/change.hpp"
-#include "ring/reserved_bucket.hpp"
 #include "world.hpp"
 
 using namespace starling;

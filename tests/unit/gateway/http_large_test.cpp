@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/crc32.hpp"
+#include "format/large/chunks.hpp"
 #include "gateway/http/json/json.hpp"
-#include "gateway/large/chunks.hpp"
 #include "http_client.hpp"
 #include "store_node.hpp"
 

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "gateway/large/envelope.hpp"
+#include "format/large/envelope.hpp"
 #include "http_client.hpp"
 
 using namespace starling;

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/crc32.hpp"
-#include "gateway/large/chunks.hpp"
-#include "gateway/large/entry.hpp"
-#include "gateway/large/envelope.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/large/chunks.hpp"
+#include "format/large/entry.hpp"
+#include "format/large/envelope.hpp"
+#include "format/reserved_bucket.hpp"
 #include "store_node.hpp"
 #include "test_client.hpp"
 

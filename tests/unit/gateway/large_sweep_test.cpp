@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "channel_client.hpp"
-#include "gateway/large/chunks.hpp"
-#include "ring/reserved_bucket.hpp"
+#include "format/large/chunks.hpp"
+#include "format/reserved_bucket.hpp"
 
 using namespace starling;
 using namespace starling::gateway;

@@ -6,7 +6,7 @@
 #include <doctest/doctest.h>
 
 #include "channel_client.hpp"
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 
 using namespace starling;
 using namespace starling::gateway;

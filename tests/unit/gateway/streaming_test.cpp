@@ -3,7 +3,7 @@
 
 #include <doctest/doctest.h>
 
-#include "gateway/large/chunks.hpp"
+#include "format/large/chunks.hpp"
 #include "http_client.hpp"
 #include "samples.hpp"
 

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "format/msgpack_packer.hpp"
 #include "gateway/msgpack/session.hpp"
-#include "wire/msgpack_packer.hpp"
 
 /// The client's end of a Session: packs what is sent, and shows what comes back as readable text,
 /// with msgpack-c's own reader.

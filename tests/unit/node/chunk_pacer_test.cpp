@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 
 using namespace starling;
 using node::ChunkPacer;

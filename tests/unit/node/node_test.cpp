@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 #include "ring/plan.hpp"
 #include "topology/cluster_record.hpp"
 

@@ -1,9 +1,9 @@
-#include "ring/item.hpp"
+#include "format/item.hpp"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 using namespace starling;
 using namespace starling::ring;

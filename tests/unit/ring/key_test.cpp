@@ -1,4 +1,4 @@
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 #include <doctest/doctest.h>
 #include <rapidcheck.h>

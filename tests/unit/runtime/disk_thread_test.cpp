@@ -5,7 +5,7 @@
 #include <future>
 #include <thread>
 
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 #include "storage/boot.hpp"
 #include "storage/memory/memory_engine.hpp"
 

@@ -8,7 +8,7 @@
 #include <thread>
 #include <utility>
 
-#include "ring/reserved_bucket.hpp"
+#include "format/reserved_bucket.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "storage/boot.hpp"
 #include "storage/log/disk_files.hpp"

@@ -1,4 +1,4 @@
-#include "cli/parsing/as_typed.hpp"
+#include "kvcli/parsing/as_typed.hpp"
 
 #include <doctest/doctest.h>
 

@@ -7,14 +7,14 @@
 #include <set>
 #include <vector>
 
-#include "bench/histogram.hpp"
-#include "bench/keys.hpp"
-#include "bench/lane_choice.hpp"
-#include "bench/ledger.hpp"
-#include "bench/mix.hpp"
-#include "bench/pace.hpp"
-#include "bench/ranges.hpp"
-#include "bench/rate_timer.hpp"
+#include "kvbench/histogram.hpp"
+#include "kvbench/keys.hpp"
+#include "kvbench/lane_choice.hpp"
+#include "kvbench/ledger.hpp"
+#include "kvbench/mix.hpp"
+#include "kvbench/pace.hpp"
+#include "kvbench/ranges.hpp"
+#include "kvbench/rate_timer.hpp"
 
 namespace starling::bench {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/parsing/suggestions.hpp"
+#include "kvcli/parsing/suggestions.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "cli/cluster/member_words.hpp"
+#include "kvcli/cluster/member_words.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "ring/key.hpp"
+#include "format/key.hpp"
 
 namespace starling::backup {
 

@@ -2,9 +2,9 @@
 
 #include <array>
 
-#include "otherbench/etcd.hpp"
-#include "otherbench/keys.hpp"
-#include "otherbench/redis.hpp"
+#include "kvbench/others/etcd.hpp"
+#include "kvbench/others/keys.hpp"
+#include "kvbench/others/redis.hpp"
 
 namespace starling::otherbench {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <sstream>
 
-#include "cli/parsing/as_typed.hpp"
+#include "kvcli/parsing/as_typed.hpp"
 
 namespace starling::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "text/line_reader.hpp"
+#include "os/line_reader.hpp"
 
 #include <doctest/doctest.h>
 
@@ -34,7 +34,7 @@ class SavedFile {
 
 std::vector<std::string> lines_of(const std::string& text) {
   const SavedFile file(text);
-  auto lines = text::LineReader::open(file.path());
+  auto lines = os::LineReader::open(file.path());
   if (!lines) return {"refused", lines.error()};
   CHECK(lines->bytes() == text.size());
   std::vector<std::string> read;
@@ -81,9 +81,9 @@ TEST_CASE("a line may be longer than what is read at once") {
 }
 
 TEST_CASE("a file that is not there, and a directory, are told") {
-  CHECK(text::LineReader::open("/nowhere/at/all").error() ==
+  CHECK(os::LineReader::open("/nowhere/at/all").error() ==
         "/nowhere/at/all cannot be read: No such file or directory");
-  CHECK(text::LineReader::open("/").error() == "/ is a directory");
+  CHECK(os::LineReader::open("/").error() == "/ is a directory");
 }
 
 }  // namespace

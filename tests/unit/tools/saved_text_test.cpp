@@ -1,4 +1,4 @@
-#include "cli/text/pair_reader.hpp"
+#include "kvcli/text/pair_reader.hpp"
 
 #include <doctest/doctest.h>
 

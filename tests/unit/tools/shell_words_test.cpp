@@ -1,4 +1,4 @@
-#include "cli/shell/shell_words.hpp"
+#include "kvcli/shell/shell_words.hpp"
 
 #include <doctest/doctest.h>
 

@@ -4,8 +4,8 @@
 #include <filesystem>
 
 #include "backup/saved_users.hpp"
-#include "cli/security/grant_words.hpp"
-#include "cli/security/security_status.hpp"
+#include "kvcli/security/grant_words.hpp"
+#include "kvcli/security/security_status.hpp"
 
 namespace starling::cli {
 namespace {

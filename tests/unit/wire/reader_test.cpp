@@ -1,11 +1,11 @@
-#include "wire/msgpack_reader.hpp"
+#include "format/msgpack_reader.hpp"
 
 #include <doctest/doctest.h>
 
 #include <limits>
 
 #include "base/random.hpp"
-#include "wire/msgpack_packer.hpp"
+#include "format/msgpack_packer.hpp"
 
 using namespace starling;
 using namespace starling::wire;

@@ -1,4 +1,4 @@
-#include "wire/msgpack_scan.hpp"
+#include "format/msgpack_scan.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "format/msgpack_reader.hpp"
 #include "wire/frame.hpp"
-#include "wire/msgpack_reader.hpp"
 
 using namespace starling;
 using namespace starling::wire;

@@ -5,12 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "format/large/chunks.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/handles.hpp"
 #include "gateway/http/routing/origin.hpp"
 #include "gateway/http/syntax/fields.hpp"
-#include "gateway/large/chunks.hpp"
 
 namespace starling::gateway::http {
 

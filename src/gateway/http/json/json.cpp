@@ -6,9 +6,9 @@
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
 #include "base/utf8.hpp"
+#include "format/msgpack_reader.hpp"
 #include "gateway/http/routing/handles.hpp"
 #include "gateway/ttl.hpp"
-#include "wire/msgpack_reader.hpp"
 
 namespace starling::gateway::http {
 

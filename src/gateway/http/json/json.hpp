@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/bytes.hpp"
+#include "format/msgpack_packer.hpp"
 #include "gateway/large/signature.hpp"
 #include "port/client.hpp"
-#include "wire/msgpack_packer.hpp"
 
 /// The values of docs/reference/protocol.md as JSON. Bytes are a string where they are text, else {"base64": "..."},
 /// both ways.

@@ -12,11 +12,11 @@
 #include "base/base64.hpp"
 #include "base/duration_text.hpp"
 #include "base/request_name.hpp"
+#include "format/msgpack_packer.hpp"
 #include "gateway/decode.hpp"
 #include "gateway/http/routing/handles.hpp"
 #include "gateway/http/syntax/fields.hpp"
 #include "protocol/atomic.hpp"
-#include "wire/msgpack_packer.hpp"
 
 namespace starling::gateway::http {
 

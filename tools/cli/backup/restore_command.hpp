@@ -1,9 +1,0 @@
-#pragma once
-
-#include "cli/parsing/grammar_builder.hpp"
-
-namespace starling::cli {
-
-void add_restore_command(const Builder& build);
-
-}  // namespace starling::cli

@@ -1,0 +1,149 @@
+#include <fmt/format.h>
+
+#include "backup/backup.hpp"
+#include "backup/export_file.hpp"
+#include "backup/saved_users.hpp"
+#include "base/words.hpp"
+#include "kvcli/backup/console.hpp"
+#include "kvcli/backup/key_flags.hpp"
+#include "kvcli/backup/restore_command.hpp"
+#include "kvcli/output.hpp"
+
+namespace starling::cli {
+namespace {
+
+std::string format_counts(const backup::Metadata& metadata) {
+  const backup::Counts& counts = metadata.counts;
+  return fmt::format(
+      "{}{}, {}{}{}", backup::count_keys(counts.all_keys()),
+      counts.all_keys() > counts.keys ? fmt::format(" ({} atomic)", counts.all_keys() - counts.keys) : "",
+      counts.all_items() > 0 ? backup::count_items(counts.all_items()) + ", " : "", bytes_in_words(counts.bytes),
+      metadata.users > 0 ? " and " + backup::count_users(metadata.users) : "");
+}
+
+/// Fails if --share names a backup of another cluster: a script would rotate it away for one of the wrong data.
+backup::Outcome<> check_shared_cluster(api::Client& client, const std::string& share) {
+  if (share.empty()) return {};
+  const auto shared = backup::load_metadata(share);
+  if (!shared) return {};  // a damaged backup must not prevent the next one
+  const auto ring = client.ring();
+  if (!ring) return backup::cluster_error(ring.error());
+  if (ring->epoch == 0 || ring->cluster_id == shared->cluster) return {};
+  return backup::usage_error(
+      fmt::format("{} is a backup of cluster {}, but the node belongs to cluster {}, so nothing was saved: check that "
+                  "the node has not lost its data, or omit --share for the first backup of a new cluster",
+                  share, shared->cluster, ring->cluster_id));
+}
+
+ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
+  if (session.settings.bucket_chosen) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
+  return run_job(session, {}, [&](const backup::Environment& environment) -> backup::Outcome<> {
+    if (auto checked = check_shared_cluster(environment.client, options.share); !checked) return checked;
+    const auto taken = backup::take_backup(environment, options);
+    if (!taken) return std::unexpected(taken.error());
+    environment.observer.note(
+        fmt::format("{} in {}{}{}", format_counts(*taken), options.directory,
+                    taken->encrypted() ? ", " + security::describe_encryption(taken->recipients) : "",
+                    taken->base ? ": the changes since the backup of " + taken->base->begun : ""));
+    return {};
+  });
+}
+
+constexpr std::string_view checksums_only =
+    "the checksums match, but the content was NOT checked: that needs the private key, with --decrypt-with FILE";
+
+ExitCode run_keygen(Session& session, const std::string& path) {
+  const auto fingerprint = backup::create_key_files(path);
+  if (!fingerprint) return Console().finish(std::unexpected(fingerprint.error()));
+  if (session.settings.format == Format::json)
+    print_json({{"file", json_bytes(path)}, {"public_file", json_bytes(path + ".pub")}, {"fingerprint", *fingerprint}});
+  else
+    print_line(
+        fmt::format("Wrote backup key {0} to {1}, and its public key to {1}.pub.\n"
+                    "Copy only {1}.pub to the host that takes backups. Without {1}, nobody can restore them.",
+                    *fingerprint, path));
+  return ExitCode::ok;
+}
+
+ExitCode run_decrypt(const std::string& path, const backup::FileKeys& keys) {
+  auto output = backup::File::open("-", "ae");
+  const auto outcome = output ? backup::decrypt_export(path, keys, &*output) : std::unexpected(output.error());
+  return Console().finish(outcome);
+}
+
+ExitCode verify_export(const std::string& path, const backup::FileKeys& keys) {
+  const auto outcome = backup::decrypt_export(path, keys, nullptr);
+  if (outcome) say(fmt::format("an encrypted export: {}", keys.decrypts() ? "whole and sound" : checksums_only));
+  return Console().finish(outcome);
+}
+
+ExitCode run_verify(const std::string& directory, const backup::FileKeys& keys) {
+  if (std::error_code ignored; directory == "-" || std::filesystem::is_regular_file(directory, ignored))
+    return verify_export(directory, keys);
+  Console console;
+  const auto chain = backup::load_chain(directory, keys);
+  if (!chain) return console.finish(std::unexpected(chain.error()));
+  for (const auto& [path, older] : std::span(*chain).subspan(1))
+    console.note(fmt::format("needs the {} backup of {} in {}", older.base ? "incremental" : "full", older.begun,
+                             path.string()));
+  const auto counts = backup::verify_backup(*chain, console);
+  if (!counts) return console.finish(std::unexpected(counts.error()));
+  backup::Metadata found = chain->front().metadata;
+  found.counts = *counts;
+  if (keys.decrypts() && !found.encrypted()) console.note("the backup is NOT encrypted");
+  if (found.locked())
+    console.note(fmt::format("{}: {}", security::describe_encryption(found.recipients), checksums_only));
+  const std::string verdict =
+      found.may_lack_writes()
+          ? fmt::format(
+                "undamaged, but acknowledged writes may be missing: it read {} of the {} replicas needed to find all",
+                found.r, found.r_needed)
+      : found.locked() ? "undamaged"
+                       : "whole and sound";
+  console.note(fmt::format("{} of cluster {}, begun at {}: {}",
+                           found.locked() ? bytes_in_words(counts->bytes) : format_counts(found), found.cluster,
+                           found.begun, verdict));
+  return ExitCode::ok;
+}
+
+}  // namespace
+
+void add_backup_commands(const Builder& build) {
+  auto out = std::make_shared<backup::BackupOptions>();
+  CLI::App* save = add_encrypting_command(build, build.app, "backup", "Back up the running cluster",
+                                          [=](const backup::FileKeys& keys) {
+                                            if (out->directory.empty()) throw CLI::RequiredError("directory");
+                                            out->keys = keys;
+                                            return run_backup(build.session, *out);
+                                          });
+  save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")
+      ->type_name("DIRECTORY");
+  save->add_option("--rate", out->rate, "Limit in bytes per second, like 20MB")
+      ->transform(CLI::AsSizeValue(true))
+      ->type_name("BYTES");
+  save->add_option("--share", out->share, "Hard-link unchanged files of this older backup")->type_name("DIRECTORY");
+  save->add_option_function<std::string>(
+          "--incremental", [out](const std::string& base) { out->base = base; },
+          "Save only the changes since this older backup, which a restore then needs")
+      ->type_name("DIRECTORY")
+      ->excludes("--share");
+  save->add_flag("--resume", out->resume, "Continue an interrupted backup even if it is over 12 hours old");
+
+  auto path = std::make_shared<std::string>();
+  CLI::App* verify = add_decrypting_command(build, *save, "verify", "Check that every value in a backup is readable",
+                                            [path](const backup::FileKeys& keys) { return run_verify(*path, keys); });
+  verify->add_option("directory", *path, "The backup, or an encrypted export")->required()->type_name("DIRECTORY");
+  CLI::App* keygen =
+      build.command(*save, "keygen", "Create a key pair for encrypted backups and exports", path, run_keygen);
+  keygen->add_option("file", *path, "A new file for the private key; FILE.pub gets the public key")
+      ->required()
+      ->type_name("FILE");
+  CLI::App* decrypt = add_decrypting_command(build, *save, "decrypt", "Print the JSON lines of an encrypted export",
+                                             [path](const backup::FileKeys& keys) { return run_decrypt(*path, keys); });
+  decrypt->add_option("file", *path, "The export; '-' reads standard input")->required()->type_name("FILE");
+  for (CLI::App* command : {verify, keygen, decrypt}) command->excludes(save->get_option("--encrypt-to"));
+
+  add_restore_command(build);
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kvcli/session.hpp"
+#include "starling/client.hpp"
+
+namespace starling::cli {
+
+/// Resolves each HOST:PORT in `nodes` to the numeric address by which nodes know each other. Node names, ids and
+/// numeric addresses are returned unchanged.
+api::Result<std::vector<std::string>> numeric_peers(Session& session, const std::vector<std::string>& nodes);
+
+}  // namespace starling::cli

@@ -1,0 +1,84 @@
+#include <map>
+#include <thread>
+
+#include "kvcli/cluster/json_of.hpp"
+#include "kvcli/cluster/peer_names.hpp"
+#include "kvcli/commands.hpp"
+
+namespace starling::cli {
+namespace {
+
+using StepResult = api::Result<api::ReconcileReport>;
+
+/// Has a client for each of the session's nodes, because members and other nodes answer differently.
+class Reconciler {
+ public:
+  Reconciler(Session& session, const ReconcileArguments& arguments) : session_(session), arguments_(arguments) {}
+
+  /// Returns the first answer of a member, or else the most telling one. A blocked step goes to all nodes, so that
+  /// each shows it in its status.
+  StepResult step() {
+    const auto wanted = numeric_peers(session_, arguments_.nodes);
+    if (!wanted) return std::unexpected(wanted.error());
+    std::optional<StepResult> best;
+    for (const std::string& node : session_.settings.nodes) {
+      StepResult result = ask(node, *wanted);
+      if (result && (result->changed || (result->member && result->state != "blocked"))) return result;
+      if (!best || rank(result) > rank(*best)) best = std::move(result);
+    }
+    return best.value();
+  }
+
+ private:
+  static int rank(const StepResult& result) { return result ? 1 + int{result->member} : 0; }
+
+  StepResult ask(const std::string& node, const std::vector<std::string>& wanted) {
+    if (!clients_.contains(node)) {
+      auto opened = api::Client::open(session_.client_options({node}));
+      if (!opened) return std::unexpected(opened.error());
+      clients_.emplace(node, *std::move(opened));
+    }
+    StepResult result = clients_.at(node).reconcile(wanted, arguments_.options);
+    if (!result) clients_.erase(node);  // it may return with an empty disk, or in a new cluster
+    return result;
+  }
+
+  Session& session_;
+  const ReconcileArguments& arguments_;
+  std::map<std::string, api::Client> clients_;
+};
+
+std::string step_text(const StepResult& result) {
+  if (!result) return "Cannot tell: " + result.error().message;
+  const char* state = result->state == "reconciled" ? "Reconciled" : result->state == "blocked" ? "Blocked" : "Waiting";
+  return state + (": " + result->message) + '.';
+}
+
+bool ends_waiting(const StepResult& result) {
+  if (result) return result->state == "reconciled";
+  return exit_code_of(result.error()) == ExitCode::denied || result.error().code == api::ErrorCode::unsupported;
+}
+
+}  // namespace
+
+ExitCode reconcile(Session& session, api::Client&, const ReconcileArguments& arguments) {
+  Reconciler reconciler(session, arguments);
+  StepResult result = reconciler.step();
+  for (std::string last; arguments.watch || (arguments.wait && !ends_waiting(result)); result = reconciler.step()) {
+    if (const std::string text = step_text(result); std::exchange(last, text) != text) say(text);
+    std::this_thread::sleep_for(std::chrono::milliseconds(ends_waiting(result) ? 5000 : 700));
+  }
+  if (!result) {
+    say(step_text(result));
+    return exit_code_of(result.error());
+  }
+
+  if (session.settings.format == Format::json)
+    print_json(json_of(*result));
+  else
+    print_line(step_text(result));
+  const bool could_go_on = arguments.options.dry_run && result->member && result->state != "blocked";
+  return result->state == "reconciled" || could_go_on ? ExitCode::ok : ExitCode::unavailable;
+}
+
+}  // namespace starling::cli

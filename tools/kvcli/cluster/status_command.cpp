@@ -1,0 +1,241 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <thread>
+
+#include "base/words.hpp"
+#include "kvcli/cluster/change_words.hpp"
+#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/cluster/reclaim_command.hpp"
+#include "kvcli/commands.hpp"
+#include "kvcli/data/upload_commands.hpp"
+#include "kvcli/output.hpp"
+#include "kvcli/security/security_status.hpp"
+
+/// status: the cluster as one of its nodes sees it, on one screen.
+namespace starling::cli {
+namespace {
+
+/// What only the ring knows of a member: its standing, and in how many partitions' lists it is.
+class Places {
+ public:
+  explicit Places(const api::RingInfo& ring) : members_(ring.members), loads_(ring) {}
+
+  std::string standing(const std::string& id) const {
+    const auto place = place_of(id);
+    return place < members_.size() ? members_[place].standing : "-";
+  }
+  std::string partitions(const std::string& id) const {
+    const auto place = place_of(id);
+    return place < members_.size() ? loads_.in_words(place) : "-";
+  }
+
+ private:
+  std::size_t place_of(const std::string& id) const {
+    return static_cast<std::size_t>(std::ranges::find(members_, id, &api::Member::id) - members_.begin());
+  }
+
+  const std::vector<api::Member>& members_;
+  Loads loads_;
+};
+
+void print_members(const std::vector<api::Member>& members, const Places& places) {
+  Table table({"NAME", "STATE", "STANDING", "PARTITIONS", "ZONE", "CLIENTS AT", "PEERS AT", "RELEASE", "ID", ""});
+  std::string former;
+  for (const api::Member& member : members) {
+    if (!member.in_ring && member.state != "alive") {
+      former += fmt::format("{}{} ({})", former.empty() ? "" : ", ", name_of(members, member.id), member.state);
+      continue;
+    }
+    table.add({member.name, member.state, places.standing(member.id), places.partitions(member.id),
+               member.zone.empty() ? "-" : member.zone, member.client_address, member.peer_address,
+               member.release.empty() ? "-" : member.release, member.id, member.self ? "answered this" : ""});
+  }
+  table.print();
+  if (!former.empty()) print_line("Former members: " + former);
+}
+
+void print_usage(const std::vector<api::Member>& members) {
+  if (std::ranges::none_of(members, [](const api::Member& member) { return member.usage.has_value(); })) return;
+  Table table({"NAME", "KEYS", "DISK USED", "DISK FREE", "MEMORY", "UPTIME", machine_heading(members)});
+  for (const api::Member& member : members) {
+    if (!member.usage) continue;
+    const api::Usage& usage = *member.usage;
+    table.add({member.name, std::to_string(usage.keys), bytes_in_words(usage.data_bytes),
+               usage.disk_free_bytes ? bytes_in_words(*usage.disk_free_bytes) : "-",
+               fmt::format("{} of {}", bytes_in_words(usage.memory_bytes), bytes_in_words(usage.memory_limit_bytes)),
+               in_words(std::chrono::seconds(usage.uptime_seconds)), member.machine});
+  }
+  print_line("");
+  table.print();
+}
+
+void print_compression(const std::vector<api::Member>& members) {
+  std::uint64_t original = 0;
+  std::uint64_t stored = 0;
+  for (const api::Member& member : members) {
+    if (!member.usage) continue;
+    original += member.usage->written_bytes;
+    stored += member.usage->written_stored_bytes;
+  }
+  if (stored == 0) return;
+  print_line("");
+  print_line(fmt::format("Compression ratio {:.2f}: the {} of values written since these nodes started became {}.",
+                         static_cast<double>(original) / static_cast<double>(stored), bytes_in_words(original),
+                         bytes_in_words(stored)));
+}
+
+void print_collections(const api::Status& status) {
+  if (status.collections.empty()) return;
+  Table table({"LARGEST COLLECTIONS", "BUCKET", "ITEMS", "SIZE"});
+  for (const auto& [bucket, name, items, bytes] : status.collections)
+    table.add({name.value_or("(no read permission)"), bucket.empty() ? "''" : bucket,
+               fmt::format("about {}", items), "about " + bytes_in_words(bytes)});
+  print_line("");
+  table.print();
+}
+
+Json json_collections(const api::Status& status) {
+  Json array = Json::array();
+  for (const auto& [bucket, name, items, bytes] : status.collections)
+    array.push_back({{"bucket", json_bytes(bucket)},
+                     {"name", name ? json_bytes(*name) : Json()},
+                     {"items", items},
+                     {"bytes", bytes}});
+  return array;
+}
+
+/// Asks again for up to 0.3 s while a live member's usage is missing: the first request makes the node poll the others.
+api::Result<api::Status> status_with_usage(api::Client& client) {
+  const auto is_missing = [](const api::Member& one) { return one.in_ring && one.state == "alive" && !one.usage; };
+  for (auto pause = 10ms;; pause *= 2) {
+    api::Result<api::Status> reply = client.status();
+    if (!reply || pause > 160ms || std::ranges::none_of(reply->members, is_missing)) return reply;
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads) {
+  Json warnings = status.warnings;
+  if (const std::string warning = plain_warning(status); !warning.empty()) warnings.push_back(warning);
+  print_json({{"ready", status.ready},
+              {"cluster_id", status.cluster_id},
+              {"epoch", status.epoch},
+              {"replicas", status.replicas},
+              {"partitions", status.partitions},
+              {"partitions_below_quorum", status.partitions_below_quorum},
+              {"partitions_degraded", status.partitions_degraded},
+              {"failures_tolerated", json_of(status.failures_tolerated)},
+              {"members", json_members(status.members)},
+              {"change", json_of(status.change)},
+              {"waiting", json_of(status.waiting)},
+              {"uploads", json_uploads(uploads)},
+              {"backup_age_ms", status.backup_age ? Json(status.backup_age->count()) : Json()},
+              {"users_age_ms", status.users_age ? Json(status.users_age->count()) : Json()},
+              {"garbage", json_of(status.garbage)},
+              {"collections", json_collections(status)},
+              {"upgrade_finished", status.upgrade_finished},
+              {"upgrade_pending", status.upgrade_pending},
+              {"security", json_of(status.security)},
+              {"warnings", warnings},
+              {"problems", json_of(status.problems)}});
+}
+
+void print_backup(const api::Status& status) {
+  if (!status.failures_tolerated) return;  // without a ring, or before release 0.5.0, a node records none
+  print_line("");
+  print_line(status.backup_age ? fmt::format("The last complete backup began {} ago.", in_words(*status.backup_age))
+                               : "No complete backup is recorded.");
+}
+
+/// Some nodes run another release than others. Nothing is wrong with that, so it is no problem.
+void print_upgrade(const std::vector<api::Member>& members) {
+  std::map<std::string, std::string> names_by_release;
+  for (const api::Member& member : members) {
+    if (!member.in_ring || member.release.empty()) continue;
+    std::string& names = names_by_release[member.release];
+    names += (names.empty() ? "" : ", ") + name_of(members, member.id);
+  }
+  if (names_by_release.size() < 2) return;
+  std::string words;
+  for (const auto& [release, names] : names_by_release)
+    words += fmt::format("{}{} on {}", words.empty() ? "" : "; ", release, names);
+  print_line("");
+  print_line("An upgrade is half done: " + words + ".");
+  print_line("  → upgrade the others too, one after the other; what is new is used when all nodes know it");
+}
+
+/// One sentence on what clients can and cannot do now.
+std::string service_in_words(const api::Status& status) {
+  if (status.partitions_below_quorum > 0)
+    return fmt::format("{} of {} partitions lack a quorum: reads and writes of their keys are refused",
+                       status.partitions_below_quorum, status.partitions);
+  if (status.partitions_degraded > 0)
+    return fmt::format("{} of {} partitions miss a replica; all keys can be read and written",
+                       status.partitions_degraded, status.partitions);
+  return fmt::format("all {} partitions have all their replicas", status.partitions);
+}
+
+std::string replicas_in_words(const api::Status& status, const api::RingInfo& ring) {
+  const std::size_t replicas = ring.assignment.empty() ? status.replicas : ring.assignment.front().size();
+  if (replicas == status.replicas) return fmt::format("{} replicas of each key", status.replicas);
+  if (ring.members.size() >= status.replicas)
+    return fmt::format("{} replicas of each key, on the way to {}", replicas, status.replicas);
+  return fmt::format("{} of {} replicas of each key, until there are more members", replicas, status.replicas);
+}
+
+bool all_well(const api::Status& status) {
+  return status.ready && status.problems.empty() && status.partitions_below_quorum == 0 &&
+         status.partitions_degraded == 0;
+}
+
+void print_status(const api::Status& status, const api::RingInfo& ring) {
+  print_line(all_well(status) ? "All is well." : "Not all is well.");
+  if (status.epoch > 0) {
+    print_line(fmt::format("Cluster {}, ring {}, {}: {}.", status.cluster_id, status.epoch,
+                           replicas_in_words(status, ring), service_in_words(status)));
+  }
+  for (const api::Problem& problem : status.problems) {
+    print_line("");
+    print_line("! " + problem.what);
+    if (!problem.advice.empty()) print_line("  → " + problem.advice);
+  }
+  print_line("");
+  print_members(status.members, Places(ring));
+  print_usage(status.members);
+  print_collections(status);
+  print_compression(status.members);
+  print_backup(status);
+  print_garbage(status);
+  print_upgrade(status.members);
+  for (const std::string& paragraph : security_summary(status))
+    print_bytes("\n" + escape_for(stdout, paragraph, "\n") + "\n");
+  print_change(status);
+  for (const std::string& warning : status.warnings) {
+    print_line("");
+    print_line("Warning: " + warning);
+  }
+}
+
+}  // namespace
+
+ExitCode status(Session& session, api::Client& client, const StatusArguments& arguments) {
+  if (arguments.wait)
+    if (const ExitCode waited = wait_until_settled(session, client); waited != ExitCode::ok) return waited;
+  api::Result<api::Status> status = status_with_usage(client);
+  if (!status) return report(status.error());
+  std::ranges::sort(status->members, comes_before);
+  const auto uploads = uploads_for_status(client, *status);
+  if (session.settings.format == Format::json) {
+    print_json_status(*status, uploads);
+  } else {
+    const api::Result<api::RingInfo> ring = client.ring();
+    if (!ring) return report(ring.error());
+    print_status(*status, *ring);
+    print_upload_summary(uploads);
+  }
+  return all_well(*status) ? ExitCode::ok : ExitCode::error;
+}
+
+}  // namespace starling::cli

@@ -1,0 +1,102 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <CLI/CLI.hpp>
+
+#include "client/options.hpp"
+#include "common/common_flags.hpp"
+#include "kvcli/commands.hpp"
+#include "kvcli/exit_code.hpp"
+#include "kvcli/session.hpp"
+
+namespace starling::cli {
+
+/// Where commands are added: their arguments must live as long as the grammar.
+struct Builder {
+  CLI::App& app;
+  Session& session;
+  ExitCode& exit_code;
+
+  template <class Arguments>
+  CLI::App* command(CLI::App& parent, const std::string& name, const std::string& help,
+                    std::shared_ptr<Arguments> arguments, ExitCode (*run)(Session&, const Arguments&)) const {
+    return command(parent, name, help, [&in = session, arguments, run] { return run(in, *arguments); });
+  }
+  template <class Arguments>
+  CLI::App* command(CLI::App& parent, const std::string& name, const std::string& help,
+                    std::shared_ptr<Arguments> arguments,
+                    ExitCode (*run)(Session&, api::Client&, const Arguments&)) const {
+    return command(parent, name, help, [=](Session& in, api::Client& client) { return run(in, client, *arguments); });
+  }
+  /// Adds a command that runs with the session's client.
+  CLI::App* command(CLI::App& parent, const std::string& name, const std::string& help,
+                    std::function<ExitCode(Session&, api::Client&)> run) const {
+    return command(parent, name, help, [&in = session, run = std::move(run)] {
+      const auto client = in.client();
+      return client ? run(in, **client) : report(client.error());
+    });
+  }
+  CLI::App* command(CLI::App& parent, const std::string& name, const std::string& help,
+                    std::function<ExitCode()> run) const {
+    CLI::App* added = parent.add_subcommand(name, help)->fallthrough();
+    added->callback([code = &exit_code, run = std::move(run)] { *code = run(); });
+    return added;
+  }
+};
+
+/// Adds a command that only groups others.
+CLI::App* add_group(CLI::App& parent, const std::string& name, const std::string& help);
+
+/// Returns the command's flag for an option, or null.
+inline CLI::Option* flag_of(CLI::App* command, const protocol::Option& option) {
+  return option.flag.empty() ? nullptr : command->get_option_no_throw(std::string(option.flag));
+}
+
+/// Adds a flag for each member of `options` that the method takes and the table names a flag for.
+template <class Options>
+void add_method_flags(CLI::App* command, const protocol::Method& method, Options& options) {
+  constexpr protocol::Options of_session{&protocol::bucket, &protocol::r, &protocol::w};
+  const auto add = [&](const protocol::Option& option, auto& member) {
+    if (!option.flag.empty() && method.has(option) && !of_session.contains(&option))
+      tools::add_flag(*command, option, member);
+  };
+  client::for_each_option(options, add);
+  if constexpr (std::same_as<Options, api::WriteOptions>) client::for_each_value_option(options, add);
+  for (const protocol::Option* option : method.options)
+    for (const protocol::Option* other : {option->excludes, option->flag_excludes})
+      if (other != nullptr && flag_of(command, *option) && flag_of(command, *other))
+        flag_of(command, *option)->excludes(flag_of(command, *other));
+}
+
+void add_list_flags(CLI::App* command, ListArguments& arguments);
+/// Adds --blind to a command that has --replace.
+CLI::Option* add_blind_flag(CLI::App* command, WriteMode& mode);
+
+/// get, exists, put, delete, touch and list.
+void add_key_commands(const Builder& build);
+/// siblings and resolve.
+void add_sibling_commands(const Builder& build);
+/// mget and mput.
+void add_batch_commands(const Builder& build);
+/// lock, and the commands of `atomic`.
+void add_atomic_commands(const Builder& build);
+/// The commands of `item`.
+void add_item_commands(const Builder& build);
+/// The commands of `bucket`.
+void add_bucket_commands(const Builder& build);
+/// status, ring, and the commands of `cluster`.
+void add_cluster_commands(const Builder& build);
+/// The commands of `repair`.
+void add_repair_commands(const Builder& build);
+/// The commands of `security` and `user`.
+void add_security_commands(const Builder& build);
+/// export and import.
+void add_export_commands(const Builder& build);
+void add_redis_import_command(const Builder& build);
+/// backup and restore.
+void add_backup_commands(const Builder& build);
+
+}  // namespace starling::cli

@@ -1,7 +1,0 @@
-#include "version.hpp"
-
-namespace starling::tools {
-
-std::string version_of(const std::string& program) { return program + " " STARLING_VERSION; }
-
-}  // namespace starling::tools
