@@ -31,7 +31,7 @@ Register absent_register(std::uint64_t round, const port::View& view) {
   Register state{.version = initial_version(round, view.time)};
   state.receipts.sessions.forgotten_ms = state.receipts.others.forgotten_ms =
       view.time.latest ? view.time.ago(retry_window_ms) : undated;
-  if (!view.ring.policy().incarnations) state.retiring = 0;
+  if (!view.ring.policy().allows(ring::Feature::receipts)) state.retiring = 0;
   return state;
 }
 
@@ -192,7 +192,7 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext&
   const port::View& view = context.view;
   if (state.ballot.round == 0) state = absent_register(ballot.round, view);
   state.ballot = ballot;
-  if (view.ring.policy().incarnations) state.retiring.reset();
+  if (view.ring.policy().allows(ring::Feature::receipts)) state.retiring.reset();
   expire(state, view.time, version_min(view));
   const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;
   if (state.retiring && context.promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);

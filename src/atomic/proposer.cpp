@@ -256,7 +256,7 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
 
 std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, Register& state, const Step& step) {
   const auto has_cache = [&](NodeId node) {
-    return node == step.self || step.view.peers.speaks(node) >= wire::flow_version;
+    return node == step.self || step.view.peers.supports(node, ring::Feature::receipt_cache);
   };
   if (!state.retiring && !retired_.in_use() && state.receipts.size() > receipts_kept &&
       std::ranges::all_of(instance.round.tally.voters(), has_cache))

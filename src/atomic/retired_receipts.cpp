@@ -113,7 +113,7 @@ void RetiredReceipts::mark_incomplete(Step& step) {
 void RetiredReceipts::poll(Step& step) {
   const ring::Ring& ring = step.view.ring;
   const Instant now = step.view.now;
-  if (ring.policy().upgrade_finished && !ring.policy().incarnations) {
+  if (ring.policy().allows(ring::Feature::atomic_keys) && !ring.policy().allows(ring::Feature::receipts)) {
     last_unfinished_ = now;
     if (!std::exchange(marked_, true)) mark_incomplete(step);
   }
@@ -141,7 +141,7 @@ void RetiredReceipts::hand_to_fetchers(Step& step) {
   for (const PartitionId partition : ring.moving_partitions()) {
     if (!ring.owns(step.self, partition)) continue;
     for (const NodeId node : ring.fetchers(partition)) {
-      if (node == step.self || !step.reachable(node) || step.view.peers.speaks(node) < wire::flow_version ||
+      if (node == step.self || !step.reachable(node) || !step.view.peers.supports(node, ring::Feature::receipt_cache) ||
           std::exchange(handed_to_[node], ring.epoch()) == ring.epoch())
         continue;
       wire::AtomicReceipts page;

@@ -83,11 +83,9 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
   const bool is_new = request.watched_version || operation.queue_ms != 0 || operation.if_value ||
                       !operation.receipts.empty() || operation.type != ValueType::string ||
                       operation.kind > Operation::Kind::touch;
-  if (is_new && policy.upgrade_finished && !policy.incarnations)
-    return fail(ErrorCode::unsupported,
-                "this cluster has no watches, lock queues, Redis collections or restored receipts yet, because 0.4.0 "
-                "lacks them. Upgrade all nodes, then run 'kvcli cluster upgrade finish'");
-  return ring::check_upgraded(policy, "atomic keys");
+  if (is_new && policy.allows(ring::Feature::atomic_keys) && !policy.allows(ring::Feature::extended_atomic_operations))
+    return std::unexpected(ring::refusal_of(ring::Feature::extended_atomic_operations));
+  return ring::check_upgraded(policy, ring::Feature::atomic_keys);
 }
 
 std::vector<Router::Route> Router::take_routes(const auto& selected) {

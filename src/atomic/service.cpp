@@ -46,7 +46,7 @@ struct Service::Roles {
   }
 
   void arm(const port::View& view, port::Outbox& out) {
-    const bool starting = sync.starting() && view.ring.policy().upgrade_finished;
+    const bool starting = sync.starting() && view.ring.policy().allows(ring::Feature::atomic_keys);
     const auto due = starting || router.in_flight() > 0 || !proposer.idle() ? view.now + tick : watches.due();
     if (!due || (armed_for && armed_for <= due)) return;
     armed_for = due;

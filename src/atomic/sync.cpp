@@ -36,7 +36,7 @@ Sync::Sync(Ceiling& ceiling, BytesView witnessed, bool damaged, bool crashed, co
 }
 
 void Sync::poll(Step& step) {
-  if (!step.view.ring.policy().upgrade_finished) return;
+  if (!step.view.ring.policy().allows(ring::Feature::atomic_keys)) return;
   const Instant now = step.view.now;
   if (!first_poll_) first_poll_ = now;
   bool waits = !ready_ || !lookups_.empty();
@@ -51,7 +51,7 @@ void Sync::poll(Step& step) {
 
 void Sync::ask(NodeId peer, Step& step) {
   const ring::Ring& ring = step.view.ring;
-  if (!ring.policy().upgrade_finished || ring.find(peer) == nullptr || heard_.contains(peer)) return;
+  if (!ring.policy().allows(ring::Feature::atomic_keys) || ring.find(peer) == nullptr || heard_.contains(peer)) return;
   Question& question = asked_.try_emplace(peer, Question{step.next_request()}).first->second;
   question.sent = step.view.now;
   step.send(peer, wire::AtomicSync{question.request});

@@ -73,14 +73,15 @@ Result<> ChangesRequest::check_position(const Survey& survey, const Step& step) 
   const bool is_new = at.first_pass && at.reached.empty();
   const WatchPosition::History before = at.history.value_or(WatchPosition::History{now.lineage, now.latest_wins});
   const bool holds_all = survey.held.covers(at.known);
-  if (holds_all && ring.policy().item_registers) at.history = now;
+  if (holds_all && ring.policy().allows(ring::Feature::watch_histories)) at.history = now;
   if (is_new || planted(Bug::position_never_expires)) return {};
 
   if (before.lineage != now.lineage) return expired("the cluster was recovered, or members were removed by force");
   if (before.latest_wins != now.latest_wins) return expired("the bucket resolves conflicts differently now");
   // A replica that has not answered may have the writes. If it is removed, the partition's version changes.
-  const bool may_be_elsewhere = survey.replicas < round().asking.replicas().size() &&
-                                (before.version == now.version || !ring.policy().item_registers);
+  const bool may_be_elsewhere =
+      survey.replicas < round().asking.replicas().size() &&
+      (before.version == now.version || !ring.policy().allows(ring::Feature::watch_histories));
   if (!holds_all && !may_be_elsewhere) return expired("the replicas lack writes that they had, as after a rollback");
   // If that replica stays down, queries lack its writes, and so must the copy. A restart should take less time.
   constexpr std::uint64_t missing_ms_max = 30'000;

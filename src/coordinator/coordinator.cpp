@@ -165,10 +165,12 @@ const Removals& Coordinator::removals() const { return state_->removals; }
 void Coordinator::on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out) {
   const auto deadline = state_->admit(client, 0, request.timeout, view.now, out);
   if (!deadline) return;
-  if (auto upgraded = request.atomic ? ring::check_upgraded(view.ring.policy(), "atomic keys") : Result<>{}; !upgraded)
+  if (auto upgraded =
+          request.atomic ? ring::check_upgraded(view.ring.policy(), ring::Feature::atomic_keys) : Result<>{};
+      !upgraded)
     return refuse(client, {ErrorCode::unsupported, upgraded.error().message}, out);  // as older releases answer
-  if (request.receipts && !view.ring.policy().incarnations)  // 0.4.0 could not restore that backup
-    return refuse(client, {ErrorCode::unsupported, "receipts need 'kvcli cluster upgrade finish'"}, out);
+  if (request.receipts && !view.ring.policy().allows(ring::Feature::receipts))  // 0.4.0 could not restore that backup
+    return refuse(client, ring::refusal_of(ring::Feature::receipts), out);
   // A bucket and a prefix that could not begin any key are refused in the words of a key that has them.
   const BytesView bucket = request.bucket == port::every_bucket ? BytesView() : BytesView(request.bucket);
   auto key = ring::Key::make(bucket, request.prefix.empty() ? BytesView("key") : BytesView(request.prefix));
@@ -181,8 +183,8 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
                                       : level_of(level_or(request.r, defaults.r), state_->config.read),
                                   view.ring);
   if (request.collections) {
-    if (!policy.item_registers)
-      return refuse(client, {ErrorCode::unsupported, "listing collections needs 'kvcli cluster upgrade finish'"}, out);
+    if (!policy.allows(ring::Feature::collection_listing))
+      return refuse(client, ring::refusal_of(ring::Feature::collection_listing), out);
     request.r = level_or(request.r, defaults.r);
     return state_->requests.start(CollectionsRequest(client, std::move(request)), 0, *deadline, view, out);
   }

@@ -63,7 +63,7 @@ Progress ForwardedWrite::begin(Step& step) {
   if (step.config.disk_full) replicas_->put_last([&](NodeId node) { return node == step.self; });
   // Only a write with an id can be retried.
   if (write_.client_request == 0 && !write_.tombstone && step.view.flow != nullptr &&
-      step.view.ring.policy().incarnations)
+      step.view.ring.policy().allows(ring::Feature::forwarded_retries))
     write_.client_request = single_write | hash_words(step.self.value, step.number, write_.hlc) >> 12;
   next_ = 0;
   waited_ = false;
@@ -80,7 +80,7 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
   const auto may_take_it = [&](NodeId node) {
     if (node == step.self) return step.config.may_issue;
     // An older replica would take a repeat for a new write.
-    return step.reachable(node) && (!write_.repeat || step.view.peers.speaks(node) >= wire::retry_record_version);
+    return step.reachable(node) && (!write_.repeat || step.view.peers.supports(node, ring::Feature::retry_records));
   };
   while (next_ < replicas.size() && !may_take_it(replicas[next_])) ++next_;
   if (next_ == replicas.size()) return std::nullopt;
@@ -148,7 +148,8 @@ bool ForwardedWrite::is_ours(const Step& step) const {
 
 bool ForwardedWrite::may_retry(const Step& step) const {
   return step.view.flow != nullptr && std::holds_alternative<port::ClientToken>(client_) &&
-         step.view.ring.policy().incarnations && (write_.tombstone || single_use_id(write_) != 0);
+         step.view.ring.policy().allows(ring::Feature::forwarded_retries) &&
+         (write_.tombstone || single_use_id(write_) != 0);
 }
 
 Progress ForwardedWrite::on_late(Step& step) {

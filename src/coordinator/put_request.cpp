@@ -28,7 +28,8 @@ constexpr Duration confirmation_timeout = 100ms;
 bool all_bind_requests(const ReplicaSet& replicas, const Step& step) {
   for (std::uint32_t place = 0; place < replicas.size(); ++place) {
     const NodeId node = replicas[place];
-    if (node != step.self && step.view.peers.speaks(node) < 3 && step.reachable(node)) return false;
+    if (node != step.self && !step.view.peers.supports(node, ring::Feature::bound_request_ids) && step.reachable(node))
+      return false;
   }
   return true;
 }

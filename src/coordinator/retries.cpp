@@ -20,7 +20,7 @@ constexpr std::uint64_t absence_trusted_ms = 60'000;
 
 bool can_record_retry(PartitionId partition, const View& view, NodeId self) {
   return std::ranges::any_of(view.ring.owners(partition), [&](NodeId node) {
-    return node == self || (view.peers.reachable(node) && view.peers.speaks(node) >= wire::retry_record_version);
+    return node == self || (view.peers.reachable(node) && view.peers.supports(node, ring::Feature::retry_records));
   });
 }
 

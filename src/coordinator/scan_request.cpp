@@ -37,10 +37,10 @@ ScanRequest::ScanRequest(port::ClientToken client, const port::BackupScanRequest
     : ScanRequest(client, port::ScanRequest{Bytes(port::every_bucket), {}, {}, request.limit, request.r, {}},
                   std::move(start), step) {
   copies_ = true;
-  copied_.compressed = request.compressed && step.view.ring.policy().incarnations;
+  copied_.compressed = request.compressed && step.view.ring.policy().allows(ring::Feature::compression);
   summary_ = request.summary;
   ranges_ = request.ranges;
-  receipts_ = step.view.ring.policy().incarnations;
+  receipts_ = step.view.ring.policy().allows(ring::Feature::receipts);
 }
 
 storage::Scan ScanRequest::scan_of(const ScanCursor& from, const ring::Ring& ring) const {

@@ -37,13 +37,13 @@ inline port::QuorumLevel at_least_majority(port::QuorumLevel level, const ring::
 }
 
 inline Result<> check_new_features(const View& view, std::uint64_t ttl_ms = 0) {
-  auto allowed = ring::check_upgraded(view.ring.policy(), "expiring or last-write-wins values");
+  auto allowed = ring::check_upgraded(view.ring.policy(), ring::Feature::expiry);
   return allowed ? ring::check_ttl(ttl_ms) : allowed;
 }
 
 /// Excludes the records of uploads, and manifests, whose sizes storage adds up.
 inline bool may_compress(const ring::Key& key, BytesView value, const View& view) {
-  if (key.kind == ring::KeyKind::chunk) return view.ring.policy().incarnations;
+  if (key.kind == ring::KeyKind::chunk) return view.ring.policy().allows(ring::Feature::compression);
   if (!ring::holds_plain_values(key.kind) || !view.ring.policy().compresses(key.bucket())) return false;
   const auto envelope = format::open_envelope(value);
   return !envelope || !envelope->manifest;

@@ -126,7 +126,7 @@ bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant
   if (work == 0) return false;
   const NodeId to = send.to;
   Peer& peer = peers_[to];
-  peer.measured = peer.measured || peers.speaks(to) >= wire::flow_version;
+  peer.measured = peer.measured || peers.supports(to, ring::Feature::flow_marks);
   if (!peer.measured) return false;
 
   const bool background = is_background(send.message);
@@ -197,7 +197,7 @@ void Control::poll(const port::View& view, port::Outbox& out) {
   loop_.window.poll(view.now);
   disk_.window.poll(view.now);
   for (auto& [node, peer] : peers_) {
-    const bool measured = view.peers.speaks(node) >= wire::flow_version;
+    const bool measured = view.peers.supports(node, ring::Feature::flow_marks);
     if (std::exchange(peer.measured, measured) && !measured) on_peer_lost(node);
     peer.link.window.poll(view.now);
     peer.replica.window.poll(view.now);

@@ -8,22 +8,22 @@
 
 #include <fmt/format.h>
 
-#include "gateway/atomic_items.hpp"
-#include "gateway/batch.hpp"
-#include "gateway/collection_names.hpp"
-#include "gateway/conceal.hpp"
-#include "gateway/delete_range.hpp"
-#include "gateway/item_kind.hpp"
+#include "gateway/compat/older_export.hpp"
+#include "gateway/compat/older_program.hpp"
+#include "gateway/guard/conceal.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/commit.hpp"
 #include "gateway/large/download.hpp"
 #include "gateway/large/find_end.hpp"
 #include "gateway/large/sweep.hpp"
 #include "gateway/large/upload.hpp"
-#include "gateway/older_export.hpp"
-#include "gateway/older_program.hpp"
-#include "gateway/other_kind.hpp"
-#include "gateway/requests.hpp"
+#include "gateway/tasks/atomic_items.hpp"
+#include "gateway/tasks/batch.hpp"
+#include "gateway/tasks/collection_names.hpp"
+#include "gateway/tasks/delete_range.hpp"
+#include "gateway/tasks/item_kind.hpp"
+#include "gateway/tasks/other_kind.hpp"
+#include "gateway/tasks/requests.hpp"
 
 namespace starling::gateway {
 
@@ -83,7 +83,7 @@ class Write final : public Task::State {
 
   /// Stores an upload that turned out small like any other value.
   void commit(const UploadToken& token) {
-    large::seal_upload(task_, token, [this](const large::Manifest& manifest, const Bytes& declared_type) {
+    large::seal_upload(task_, token, [this](const format::large::Manifest& manifest, const Bytes& declared_type) {
       if (put_.content_type.empty()) put_.content_type = declared_type;
       if (manifest.bytes > task_.gateway().inline_bytes_max) return store(&manifest);
       large::download(task_, {manifest, 0, manifest.bytes}, [this](Bytes&& value) {
@@ -93,7 +93,7 @@ class Write final : public Task::State {
     });
   }
 
-  void store(const large::Manifest* manifest) {
+  void store(const format::large::Manifest* manifest) {
     port::PutRequest request = put_request(task_.gateway(), std::move(put_), task_.options(), manifest);
     if (upload_ && request.request_id == 0 && !request.retry_age_ms)
       return large::write_once(task_, *upload_, std::move(request));
@@ -106,13 +106,13 @@ class Write final : public Task::State {
 
   Task& task_;
   op::Put put_;
-  std::optional<large::UploadId> upload_;  ///< set if the client commits it
+  std::optional<format::large::UploadId> upload_;  ///< set if the client commits it
 };
 
 /// Returns how much of a streamed value to gather before it becomes an upload.
 std::size_t gathered_max(const Gateway& gateway, std::uint64_t expected) {
   if (expected > gateway.inline_bytes_max) return 0;
-  const bool may_be_large = expected == 0 && gateway.older_member(wire::envelope_version).empty();
+  const bool may_be_large = expected == 0 && gateway.older_member(ring::Feature::envelopes).empty();
   return may_be_large ? gateway.piece_bytes() : gateway.inline_bytes_max;
 }
 
@@ -132,13 +132,13 @@ Then<const UploadToken&> report_progress(Task& task, std::optional<std::uint32_t
 
 /// Returns whether a piece resumes an interrupted upload from a source of another size. A first piece without a range
 /// also counts as a whole source, so the rest of that piece may follow under a larger total.
-bool has_other_source(const op::UploadWrite& piece, const large::Declared& before, std::uint64_t stored) {
+bool has_other_source(const op::UploadWrite& piece, const format::large::Declared& before, std::uint64_t stored) {
   return *piece.offset != 0 && piece.declared.whole && before.whole && stored < before.bytes &&
          piece.declared.bytes != before.bytes && piece.end != before.bytes;
 }
 
 void write_at(Task& task, const op::UploadWrite& piece) {
-  large::find_progress(task, piece.token, [&task, piece](const UploadToken& end, const large::Entry& entry) {
+  large::find_progress(task, piece.token, [&task, piece](const UploadToken& end, const format::large::Entry& entry) {
     const auto refuse = [&](std::string message) {
       task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, end.bytes});
     };
@@ -153,7 +153,7 @@ void write_at(Task& task, const op::UploadWrite& piece) {
 }
 
 void scan_pages(Task& task, op::Scan scan) {
-  task.send(Purpose::client, scan_request(scan, task.options()), [&task, scan](port::ClientReply&& reply) mutable {
+  task.send(Purpose::client, scan, [&task, scan](port::ClientReply&& reply) mutable {
     if (const auto* page = std::get_if<port::ScanReply>(&reply)) scan.cursor = page->cursor;
     if (!task.emit(0, std::move(reply)) || scan.cursor.empty()) return task.finish(Done{});
     if (auto admitted = task.admit_output(); !admitted) return task.fail(admitted.error());
@@ -209,6 +209,12 @@ struct Start {
                   [self = &task](port::ClientReply&& reply) { self->finish_with(std::move(reply)); });
   }
   bool checks(const auto& action) const { return checks_other_kind(task.gateway(), action, options); }
+  /// Sends an action that is a core request.
+  template <class Op>
+  void send(Op&& action) const {
+    const bool checked = checks(action);
+    send(checked, std::forward<Op>(action));
+  }
 
   /// Has the result's handles and upload tokens signed. `key` is the one that is read, or the start of all scanned.
   void sign(BytesView key = {}) const {
@@ -219,9 +225,8 @@ struct Start {
 
   void operator()(op::Get& get) const {
     if (gets_handles()) sign(get.key.bytes);
-    const bool checked = checks(get);
-    if (task.admit(task.gateway().budget.known_size(get.key.token)))
-      send(checked, get_request(std::move(get), options));
+    apply_options(get, options);
+    if (task.admit(task.gateway().budget.known_size(get.key.token))) send(std::move(get));
   }
 
   void operator()(op::Put& put) const {
@@ -234,19 +239,17 @@ struct Start {
   }
 
   void operator()(op::Touch& touch) const {
-    send(checks(touch), port::TouchRequest{touch.key, touch.ttl_ms, options.w, options.timeout, options.request_id,
-                                           options.retry_age_ms, options.delay_ms});
+    apply_options(touch, options);
+    send(std::move(touch));
   }
 
   void operator()(op::Atomic& atomic) const {
     if (atomic.operation.has_program() && !task.gateway().access.runs_programs())
       return run_program_here(task, std::move(atomic));
     if (auto possible = check_queueing(atomic.operation); !possible) return task.fail(possible.error());
-    add_delay(atomic.operation, options.delay_ms);
-    const bool checked = checks(atomic);
-    port::AtomicRequest request{std::move(atomic.key), std::move(atomic.operation), options.timeout,
-                                atomic.watched_version};
-    atomic.watched_version ? send_watch(task, std::move(request)) : send(checked, std::move(request));
+    apply_options(atomic, options);
+    if (atomic.watched_version) return send_watch(task, std::move(atomic));
+    send(std::move(atomic));
   }
 
   void operator()(op::Batch& batch) const {
@@ -256,16 +259,26 @@ struct Start {
 
   void operator()(op::Scan& scan) const {
     if (auto revealed = reveal_cursor(task.gateway(), scan.cursor); !revealed) return task.fail(revealed.error());
+    apply_options(scan, options);
     if (scan.collections)
-      return list_collections(task, scan,
+      return list_collections(task, std::move(scan),
                               [self = &task](port::ClientReply&& page) { self->finish_with(std::move(page)); });
     sign(scan.bucket == port::every_bucket ? Bytes() : ring::join_names(scan.bucket, {}));
-    if (scan.all_pages) return scan_pages(task, std::move(scan));
-    options.omits_items ? scan_for_older_export(task, scan) : send(checks(scan), scan_request(scan, options));
+    if (options.all_pages) return scan_pages(task, std::move(scan));
+    if (options.omits_items) return scan_for_older_export(task, scan);
+    send(std::move(scan));
   }
 
-  void operator()(op::Query& query) const { task.forward(query_request(std::move(query), options)); }
-  void operator()(op::WatchItems& watch) const { send_watch(task, watch_request(std::move(watch), options)); }
+  void operator()(op::Query& query) const {
+    apply_options(query, options);
+    task.forward(std::move(query));
+  }
+
+  void operator()(op::WatchItems& watch) const {
+    apply_options(watch, options);
+    send_watch(task, std::move(watch));
+  }
+
   void operator()(op::DeleteRange& range) const { delete_range(task, std::move(range)); }
 
   void operator()(op::Hello&) const {

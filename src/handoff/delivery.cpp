@@ -161,7 +161,7 @@ void Delivery::send(Bytes object, storage::SettleHints::Delivered hint, Duration
 void Delivery::deliver_in_parts(storage::HintedObject hint, Step& step) {
   auto object = causal::decode_filled_object(hint.object);
   // In the first version a sibling that comes without its value is an empty one.
-  if (!object || step.view.peers.speaks(target_) < 2) {
+  if (!object || !step.view.peers.supports(target_, ring::Feature::object_parts)) {
     trouble_ = true;
     return;
   }

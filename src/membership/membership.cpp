@@ -59,7 +59,7 @@ void Membership::introduce_ourselves(port::Outbox& out, bool founding) const {
     introduction.reply_wanted = questions > 0 && !view_.find(node)->generation;
     questions -= introduction.reply_wanted ? 1 : 0;
     if (by_datagram && !introduction.reply_wanted && !view_.find(node)->generation)
-      courier_.introduce(view_.find(node)->peer, wire::policy_version, out);
+      courier_.introduce(view_.find(node)->peer, ring::Feature::datagram_introductions.since.protocol, out);
     else
       out.send(node, introduction);
   }

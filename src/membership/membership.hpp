@@ -40,7 +40,7 @@ class Membership final : public port::Peers {
   /// Tells each that we know of who and where we are. Gossip would, but it passes some by until the next exchange of
   /// states, and the nodes that share a ring with us are to send us requests at once.
   /// The founders of a large cluster use datagrams, or every pair would connect at the same moment. `founding` also
-  /// promises that all speak wire::policy_version.
+  /// promises that all have ring::Feature::datagram_introductions.
   void introduce_ourselves(port::Outbox& out, bool founding = false) const;
   /// Announces new addresses of this node.
   void move_to(Address peer, Address client, Instant now, port::Outbox& out);

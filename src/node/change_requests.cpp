@@ -56,7 +56,7 @@ Result<std::optional<topology::Intent>> intent_of(const Cluster& cluster, const 
     }
     const auto joiner = node ? std::ranges::find(joiners, *node, &wire::JoinAsk::node) : joiners.end();
     if (joiner != joiners.end() &&
-        joiner->speaks < std::max(wire::policy_version, port::required_version(cluster.ring())))
+        joiner->speaks < std::max(ring::Feature::policy.since.protocol, port::required_version(cluster.ring())))
       intent.older = joiner->name.empty() ? to_string(joiner->node) : joiner->name;
     if (joiner != joiners.end())
       intent.come.push_back(member_of(*joiner));

@@ -62,7 +62,8 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   auto known = known_members(boot, record);
   if (before.generation) known.push_back({.node = boot.node, .generation = before.generation, .nonce = before.nonce});
   membership.start(record.cluster, std::move(known), now, out);
-  membership.introduce_ourselves(out, book.epoch() == Epoch{1} && ring().policy().upgrade_finished);
+  membership.introduce_ourselves(
+      out, book.epoch() == Epoch{1} && ring().policy().allows(ring::Feature::datagram_introductions));
   handoff.start(view(now), out);
   transfer.on_ring(view(now), out);
   repair.start(view(now), out);
@@ -193,7 +194,7 @@ void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
   reviewed_ = reached;
   const auto caught_up = [&](PartitionId partition) {  // with rows, and with promises for atomic keys
     const std::size_t rows = repair.caught_up(partition, view(now));
-    return ring().policy().upgrade_finished ? std::min(rows, atomic.heard(partition, ring())) : rows;
+    return ring().policy().allows(ring::Feature::atomic_keys) ? std::min(rows, atomic.heard(partition, ring())) : rows;
   };
   recovering.review(caught_up, ring(), tickets, out);
 }

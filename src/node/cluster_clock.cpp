@@ -92,7 +92,7 @@ void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& o
 }
 
 bool ClusterClock::can_probe(NodeId node, const port::View& view) const {
-  return node != self_ && view.peers.reachable(node) && view.peers.speaks(node) >= wire::policy_version;
+  return node != self_ && view.peers.reachable(node) && view.peers.supports(node, ring::Feature::clock_probes);
 }
 
 void ClusterClock::probe(NodeId node, Instant now, port::Outbox& out) {

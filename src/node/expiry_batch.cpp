@@ -68,7 +68,7 @@ void ExpiryBatch::plan(std::vector<storage::ExpiredRow>& rows, atomic::Sweeper& 
   std::uint64_t to_exceed = 0;
   for (storage::ExpiredRow& row : rows) {
     const PartitionId partition = view.ring.partition_of(row.key.token);
-    if (!view.ring.policy().incarnations || view.ring.moving(partition)) {
+    if (!view.ring.policy().allows(ring::Feature::expiry_batches) || view.ring.moving(partition)) {
       rejected_.push_back(std::move(row.key));
     } else if (!ring::is_register(row.key.kind)) {
       const std::uint64_t digest = causal::digest(row.object);

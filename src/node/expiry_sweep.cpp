@@ -36,7 +36,7 @@ bool reaches_majority_of(const ring::Key& key, const port::View& view) {
 std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::View& view, NodeId self, Token from,
                                                                  bool of_others) {
   std::vector<storage::FindExpired::Partition> partitions;
-  if (!view.ring.policy().upgrade_finished) return partitions;
+  if (!view.ring.policy().allows(ring::Feature::expiry)) return partitions;
   const auto reachable = [&](NodeId node) { return view.peers.reachable(node); };
   for (const PartitionId partition : view.ring.partitions_of(self)) {
     const auto list = view.ring.preference_list(partition);

@@ -21,7 +21,7 @@ std::vector<Address> addresses(const Cluster& cluster) {
 bool FormerMember::is_leave_known(const Cluster& cluster, Instant now, port::Outbox& out) {
   constexpr Duration ask_again = 500ms;
   const ring::Ring& ring = cluster.ring();
-  if (!ring.policy().upgrade_finished) return true;  // older members cannot tell
+  if (!ring.policy().allows(ring::Feature::epoch_reports)) return true;  // older members cannot tell
   left_in_ = left_in_.value_or(ring.epoch());
   if (2 * cluster.epochs.unaware(*left_in_, ring).size() < ring.members().size()) return true;
   if (now >= next_question_) {

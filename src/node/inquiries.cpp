@@ -25,7 +25,8 @@ namespace {
 
 Bytes encode_for_clients(const ring::Ring& ring) {
   ring::RingParts parts = ring.parts();
-  parts.policy = {.upgrade_finished = ring::names_machines(parts.members)};  // a ring with machines needs the flag
+  parts.policy = {};
+  if (ring::names_machines(parts.members)) parts.policy.upgrade = ring::Feature::machines.since.upgrade;
   for (const auto list : ring.write_lists({0}))  // only a ring with a policy may have lists longer than N
     parts.replicas = std::max(parts.replicas, static_cast<std::uint32_t>(list.size()));
   const auto stripped = ring::Ring::make(std::move(parts));

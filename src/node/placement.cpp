@@ -42,7 +42,7 @@ std::vector<ring::Member> changed_labels(const Cluster& cluster) {
   std::vector<ring::Member> changed;
   for (const ring::Member& member : cluster.ring().members()) {
     ring::Member configured = as_configured(cluster, member);
-    if (!cluster.ring().policy().upgrade_finished) configured.machine.clear();
+    if (!cluster.ring().policy().allows(ring::Feature::machines)) configured.machine.clear();
     if (configured != member) changed.push_back(std::move(configured));
   }
   return changed;

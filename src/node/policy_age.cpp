@@ -37,7 +37,8 @@ void PolicyAge::on_reply(const Cluster& cluster, NodeId from, const wire::ClockR
   const Moment asked{Instant{reply.probe.sent}, {reply.probe.sent_unix_ms}};
   if (reply.probe.boot_nonce != cluster.boot.nonce || asked.at > now || cluster.ring().find(from) == nullptr) return;
   // An older release tells its epoch only by gossip.
-  const bool is_older = !cluster.ring().policy().incarnations && cluster.membership.speaks(from) < wire::health_version;
+  const bool is_older = !cluster.ring().policy().allows(ring::Feature::vote_reports) &&
+                        !cluster.membership.supports(from, ring::Feature::health_reports);
   votes_[from] = {asked, is_older ? std::max(cluster.book.epoch(), cluster.book.highest_seen()) : reply.voted};
   recount_ = true;
 }

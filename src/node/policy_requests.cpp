@@ -48,7 +48,8 @@ Result<> check_bucket_levels(const ring::BucketChange& change, const ring::Ring&
 Result<> check_all_upgraded(const Cluster& cluster) {
   std::vector<NodeId> older;
   for (const ring::Member& member : cluster.ring().members())
-    if (cluster.membership.speaks(member.id) < wire::item_register_version) older.push_back(member.id);
+    if (cluster.membership.speaks(member.id) < ring::required_release(ring::newest_release.upgrade).protocol)
+      older.push_back(member.id);
   if (older.empty()) return {};
   return fail(ErrorCode::invalid,
               fmt::format("the upgrade cannot be finished: {} must first be seen running release 0.6.0 or later. "
@@ -80,8 +81,8 @@ void PolicyRequests::propose(Cluster& cluster, Instant now, port::Outbox& out) {
     return conclude(cluster, std::unexpected(allowed.error()), now, out);
   auto next = ring::apply(present, change);
   // Finishing is one-way, so a stale policy can tell that it is done. Before it, older voters accept no policy ring.
-  if (finishes_upgrade(change) && present.item_registers) return conclude(cluster, false, now, out);
-  if (finishes_upgrade(change) || !present.upgrade_finished) {
+  if (finishes_upgrade(change) && !present.upgrade_pending()) return conclude(cluster, false, now, out);
+  if (finishes_upgrade(change) || !present.allows(ring::Feature::policy)) {
     auto possible = next ? check_all_upgraded(cluster) : std::unexpected(next.error());
     if (!possible) return conclude(cluster, std::unexpected(std::move(possible.error())), now, out);
   }

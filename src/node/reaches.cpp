@@ -12,7 +12,7 @@ constexpr Duration survey_timeout = 800ms;
 
 bool can_report(NodeId node, const port::View& view) {
   return view.ring.find(node) != nullptr && view.peers.reachable(node) &&
-         view.peers.speaks(node) > wire::oldest_version;
+         view.peers.supports(node, ring::Feature::reach_reports);
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View
     return out.send(from, std::move(reply));
   }
   for (auto& [number, survey] : surveys_)
-    if (reach.survey == number || view.peers.speaks(from) < wire::health_version) survey.awaited.erase(from);
+    if (reach.survey == number || !view.peers.supports(from, ring::Feature::health_reports)) survey.awaited.erase(from);
 }
 
 void Reaches::on_connected(NodeId peer, const port::View& view, port::Outbox& out) {

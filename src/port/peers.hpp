@@ -30,13 +30,14 @@ class Peers {
   virtual bool known(NodeId) const { return true; }
   /// The newest version of the peer protocol that it is known to speak.
   virtual wire::Version speaks(NodeId) const { return wire::newest_version; }
+  bool supports(NodeId node, const ring::PeerFeature& feature) const { return speaks(node) >= feature.since.protocol; }
 };
+
+static_assert(ring::newest_release.protocol == wire::newest_version, "a new protocol needs a row in ring::releases");
 
 /// Returns the version that a node must speak to decode the ring.
 inline wire::Version required_version(const ring::Ring& ring) {
-  if (ring.policy().item_registers) return wire::item_register_version;
-  if (ring.policy().incarnations) return wire::incarnation_version;
-  return ring.policy().upgrade_finished ? wire::policy_version : wire::oldest_version;
+  return ring::required_release(ring.policy().upgrade).protocol;
 }
 
 /// The last time that another node has read a key at this one.

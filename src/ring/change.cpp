@@ -80,7 +80,8 @@ void activate_joining(std::vector<Member>& members) {
 
 /// The upgrade stays finished, and a secret stays the same and only advances.
 bool may_replace(const Policy& policy, const Policy& next) {
-  return next.upgrade_finished && (next.incarnations || !policy.incarnations) &&
+  return next.allows(Feature::policy) &&
+         (next.allows(Feature::incarnations) || !policy.allows(Feature::incarnations)) &&
          (!policy.secret || next.secret == policy.secret) && next.secret_stage >= policy.secret_stage;
 }
 
@@ -92,8 +93,8 @@ Result<Ring> begin_change(const Ring& settled, std::vector<Member> members, cons
   if (auto fine = check_named(settled, members); !fine) return std::unexpected(fine.error());
   RingParts parts = successor(settled);
   if (replicas != 0 && replicas != parts.replicas) {
-    if (!parts.policy.incarnations)
-      return fail(ErrorCode::invalid, "the replica count can change only after 'kvcli cluster upgrade finish'");
+    if (!parts.policy.allows(Feature::replica_count_changes))
+      return std::unexpected(refusal_of(Feature::replica_count_changes));
     parts.replicas_before = std::exchange(parts.replicas, replicas);
   }
   parts.stage = Stage::read_old;
@@ -151,7 +152,8 @@ Ring with_policy(const Ring& ring, Policy policy) {
 }
 
 Ring with_incarnation(const Ring& ring, NodeId member, std::uint64_t incarnation) {
-  ensure(ring.policy().incarnations && ring.find(member) != nullptr, "only a member has an incarnation");
+  ensure(ring.policy().allows(Feature::incarnations) && ring.find(member) != nullptr,
+         "only a member has an incarnation");
   RingParts parts = child_of(ring);
   std::ranges::find(parts.members, member, &Member::id)->incarnation = incarnation;
   for (const PartitionId partition : ring.partitions_of(member)) parts.versions[partition.value] = parts.epoch;
@@ -159,7 +161,7 @@ Ring with_incarnation(const Ring& ring, NodeId member, std::uint64_t incarnation
 }
 
 Ring with_fence(const Ring& ring, NodeId member, bool fenced) {
-  ensure(ring.policy().incarnations && ring.find(member) != nullptr, "only a member is fenced");
+  ensure(ring.policy().allows(Feature::exclusions) && ring.find(member) != nullptr, "only a member is fenced");
   RingParts parts = child_of(ring);
   std::ranges::find(parts.members, member, &Member::id)->fenced_at = fenced ? parts.epoch : Epoch{};
   for (const PartitionId partition : ring.partitions_of(member)) parts.versions[partition.value] = parts.epoch;
@@ -167,7 +169,7 @@ Ring with_fence(const Ring& ring, NodeId member, bool fenced) {
 }
 
 bool can_exclude(const Ring& ring, NodeId member) {
-  if (!ring.policy().incarnations || !ring.settled()) return false;
+  if (!ring.policy().allows(Feature::exclusions) || !ring.settled()) return false;
   const auto stays = [&](NodeId node) { return node != member && !ring.is_fenced(node); };
   return std::ranges::all_of(ring.partitions_of(member), [&](PartitionId partition) {
     const auto list = ring.preference_list(partition);
@@ -199,13 +201,14 @@ bool may_follow(const Ring& ring, const Ring& next) {
     return next == with_policy(ring, next.policy());
   for (const Member& member : next.members())
     if (const Member* before = ring.find(member.id); before != nullptr && before->incarnation != member.incarnation)
-      return ring.policy().incarnations && next == with_incarnation(ring, member.id, member.incarnation);
+      return ring.policy().allows(Feature::incarnations) &&
+             next == with_incarnation(ring, member.id, member.incarnation);
   for (const Member& member : next.members()) {
     const Member* before = ring.find(member.id);
     if (before == nullptr) continue;
     if (before->stale_before != member.stale_before) return next == with_exclusions(ring);
     if (before->fenced_at != member.fenced_at)
-      return ring.policy().incarnations && next == with_fence(ring, member.id, !before->fenced_at);
+      return ring.policy().allows(Feature::exclusions) && next == with_fence(ring, member.id, !before->fenced_at);
   }
   switch (ring.stage()) {
     case Stage::settled: {

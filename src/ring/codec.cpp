@@ -12,10 +12,8 @@ namespace {
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
 /// The machine of each member follows, if any member names one. Format 4 always has the machines, and then the
 /// incarnations, the fences, the ancestors, has_moved and replicas_before. Format 5 differs only in its policy.
-constexpr std::uint8_t format_without_policy = 2;
-constexpr std::uint8_t format_with_policy = 3;
-constexpr std::uint8_t format_with_incarnations = 4;
-constexpr std::uint8_t format_with_atomic_items = 5;
+constexpr std::uint8_t format_without_policy = required_release(Upgrade::none).ring_format;
+constexpr std::uint8_t format_with_policy = Feature::policy.since.ring_format;
 constexpr std::size_t member_bytes_min = 8 + 1 + 1 + 1;
 constexpr std::uint64_t lineages_max = 1024;
 
@@ -80,8 +78,7 @@ std::vector<LineageId> read_lineages(ByteReader& in, Epoch epoch) {
 }
 
 std::uint8_t format_for(const Policy& policy) {
-  if (policy.item_registers) return format_with_atomic_items;
-  if (policy.incarnations) return format_with_incarnations;
+  if (policy.allows(Feature::policy)) return required_release(policy.upgrade).ring_format;
   return policy == Policy{} ? format_without_policy : format_with_policy;
 }
 
@@ -138,16 +135,16 @@ Bytes encode(const Ring& ring) {
   if (!ring.settled()) write_assignment(out, ring, parts.next);
   for (const LineageId lineage : parts.lineages) out.fixed64(lineage.value);
   if (!policy.empty()) out.sized_bytes(policy);
-  if (names_machines(parts.members) || parts.policy.incarnations)
+  if (names_machines(parts.members) || parts.policy.allows(Feature::incarnations))
     for (const Member& member : parts.members) out.sized_bytes(member.machine);
-  if (parts.policy.incarnations) write_history(out, parts);
+  if (parts.policy.allows(Feature::incarnations)) write_history(out, parts);
   return std::move(out).take();
 }
 
 Result<Ring> decode_ring(BytesView bytes) {
   ByteReader in(bytes);
   const std::uint8_t format = in.byte();
-  if (format > format_with_atomic_items)
+  if (format > newest_release.ring_format)
     return fail(ErrorCode::malformed, "malformed ring, or one in the format of a newer release");
   in.require(format >= format_without_policy);
   RingParts parts{.cluster = {in.fixed64()}, .epoch = {in.varint()}};
@@ -168,9 +165,9 @@ Result<Ring> decode_ring(BytesView bytes) {
     in.require(format == format_for(parts.policy));
     if (!in.finished()) {
       for (Member& member : parts.members) member.machine = in.sized_bytes();
-      in.require(names_machines(parts.members) || parts.policy.incarnations);
+      in.require(names_machines(parts.members) || parts.policy.allows(Feature::incarnations));
     }
-    if (parts.policy.incarnations) read_history(in, parts);
+    if (parts.policy.allows(Feature::incarnations)) read_history(in, parts);
   }
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));

@@ -32,12 +32,6 @@ Result<> bad_bucket_name() {
                           bucket_bytes_max));
 }
 
-Result<> needs_upgrade(std::string_view feature) {
-  return fail(ErrorCode::invalid, fmt::format("this cluster cannot have {} yet, because older releases cannot read "
-                                              "them. Upgrade all nodes, then run 'kvcli cluster upgrade finish'",
-                                              feature));
-}
-
 Result<> check_bucket(BytesView bucket, const BucketDefaults& defaults) {
   if (!is_grantable(bucket)) return bad_bucket_name();
   for (const QuorumLevel level : {defaults.r, defaults.w})
@@ -171,8 +165,18 @@ Result<> check_administrator(const Policy& policy, const std::optional<Requester
   return {};
 }
 
-Result<> check_upgraded(const Policy& policy, std::string_view feature) {
-  return policy.upgrade_finished ? Result<>() : needs_upgrade(feature);
+Error refusal_of(const ClusterFeature& feature) {
+  const auto& [code, subject, message] = feature.refusal;
+  ensure(subject.empty() != message.empty(), "a feature that is refused has one message");
+  if (!message.empty()) return {code, std::string(message)};
+  return {code, fmt::format("this cluster cannot have {} yet, because older releases cannot read them. "
+                            "Upgrade all nodes, then run 'kvcli cluster upgrade finish'",
+                            subject)};
+}
+
+Result<> check_upgraded(const Policy& policy, const ClusterFeature& feature) {
+  if (policy.allows(feature)) return {};
+  return std::unexpected(refusal_of(feature));
 }
 
 Result<> check_ttl(std::uint64_t ttl_ms) {
@@ -188,7 +192,8 @@ Result<> check_change(const PolicyChange& change) {
 
 Result<> check_policy(const Policy& policy) {
   if (policy == Policy{}) return {};
-  if (!policy.upgrade_finished) return fail(ErrorCode::invalid, "a policy is empty until the upgrade is finished");
+  if (!policy.allows(Feature::policy))
+    return fail(ErrorCode::invalid, "a policy is empty until the upgrade is finished");
   if (!policy.secret && policy.secret_stage != SecretStage::announced)
     return fail(ErrorCode::invalid, "a policy without a secret cannot sign with it");
   if (policy.users.size() > users_max)
@@ -198,8 +203,8 @@ Result<> check_policy(const Policy& policy) {
   std::set<TokenHash> tokens;
   for (const User& user : policy.users) {
     if (auto valid = check_user(user); !valid) return valid;
-    if ((user.expires_ms != 0 || user.previous_expires_ms != 0) && !policy.incarnations)
-      return needs_upgrade("expiring tokens");
+    if ((user.expires_ms != 0 || user.previous_expires_ms != 0) && !policy.allows(Feature::expiring_tokens))
+      return std::unexpected(refusal_of(Feature::expiring_tokens));
     if (!tokens.insert(user.token).second || (user.previous_token && !tokens.insert(*user.previous_token).second))
       return fail(ErrorCode::invalid, "that token is in use already; generate a new one");
   }
@@ -208,9 +213,10 @@ Result<> check_policy(const Policy& policy) {
                                                 buckets_with_defaults_max));
   for (const auto& [bucket, defaults] : policy.buckets) {
     if (auto valid = check_bucket(bucket, defaults); !valid) return valid;
-    if (!defaults.compress && !policy.incarnations) return needs_upgrade("compression settings");
-    if ((defaults.atomic_items || defaults.kind_change != 0) && !policy.item_registers)
-      return needs_upgrade("atomic items");
+    if (!defaults.compress && !policy.allows(Feature::compression))
+      return std::unexpected(refusal_of(Feature::compression));
+    if ((defaults.atomic_items || defaults.kind_change != 0) && !policy.allows(Feature::atomic_items))
+      return std::unexpected(refusal_of(Feature::atomic_items));
   }
   if (encode(policy).size() > policy_bytes_max)
     return fail(ErrorCode::invalid,
@@ -222,11 +228,11 @@ Result<> check_policy(const Policy& policy) {
 
 Result<Policy> apply(Policy policy, const PolicyChange& change) {
   if (change.kind == ChangeKind::finish_upgrade) {
-    policy.upgrade_finished = policy.incarnations = policy.item_registers = true;
+    policy.upgrade = newest_release.upgrade;
     return policy;
   }
   const bool of_bucket = change.kind == ChangeKind::set_bucket;
-  auto valid = check_upgraded(policy, of_bucket ? "bucket defaults" : "users");
+  auto valid = check_upgraded(policy, of_bucket ? Feature::bucket_defaults : Feature::users);
   if (valid) valid = check_change(change);
   if (valid && of_bucket) valid = change_bucket(policy, change.bucket);
   if (valid && !of_bucket) valid = change_users(policy.users, change);

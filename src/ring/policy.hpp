@@ -14,6 +14,7 @@
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "ring/bucket_defaults.hpp"
+#include "ring/features.hpp"
 
 namespace starling::ring {
 
@@ -62,24 +63,23 @@ enum class SecretStage : std::uint8_t {
 
 /// Cluster-wide settings. They are part of the ring, so the members agree on them and every node stores them.
 struct Policy {
-  /// Set by `cluster upgrade finish`, and never unset. Until then the policy is empty, and older releases can decode
-  /// the ring.
-  bool upgrade_finished{};
+  /// Raised by `cluster upgrade finish`, and never lowered. While it is `none` the policy is empty, and every release
+  /// can decode the ring.
+  Upgrade upgrade{};
   /// Signs contexts, upload tokens and read handles. Drawn from the system's generator with the first user.
   std::optional<Secret> secret{};
   std::vector<User> users{};  ///< sorted by name
   SecretStage secret_stage{};
   std::map<Bytes, BucketDefaults, std::less<>> buckets{};  ///< only those with some default set
-  /// The upgrade to 0.5.0 is finished as well: rings name incarnations and ancestors, and registers hold all receipts.
-  bool incarnations{};
-  /// The upgrade to 0.6.0 is finished as well: buckets may have atomic items, and positions of watches their history.
-  bool item_registers{};
 
+  bool allows(const ClusterFeature& feature) const { return upgrade >= feature.since.upgrade; }
+  /// Returns whether `cluster upgrade finish` would enable more features.
+  bool upgrade_pending() const { return upgrade < newest_release.upgrade; }
   /// Returns null if there is no such user.
   const User* find(std::string_view name) const;
   BucketDefaults defaults_of(BytesView bucket) const;
   /// Returns whether new values of the bucket may be compressed.
-  bool compresses(BytesView bucket) const { return incarnations && defaults_of(bucket).compress; }
+  bool compresses(BytesView bucket) const { return allows(Feature::compression) && defaults_of(bucket).compress; }
   /// Returns whether any bucket has atomic items.
   bool has_atomic_items() const;
   friend bool operator==(const Policy&, const Policy&) = default;
@@ -104,8 +104,10 @@ Result<Policy> apply(Policy policy, const PolicyChange& change);
 Result<> check_administrator(const Policy& policy, const std::optional<Requester>& requester);
 /// Fails with `invalid` if no policy could take the change: for a bad user name or bucket name.
 Result<> check_change(const PolicyChange& change);
-/// Fails with `invalid`, naming `feature`, until the upgrade is finished.
-Result<> check_upgraded(const Policy& policy, std::string_view feature);
+/// Returns the error for a request that needs the feature before its upgrade is finished.
+Error refusal_of(const ClusterFeature& feature);
+/// Fails with refusal_of(feature) unless the policy allows the feature.
+Result<> check_upgraded(const Policy& policy, const ClusterFeature& feature);
 /// Fails with `invalid` for a time to live above the limit.
 Result<> check_ttl(std::uint64_t ttl_ms);
 /// Fails with `invalid` if the policy breaks an invariant or a limit.

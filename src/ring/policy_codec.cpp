@@ -136,7 +136,7 @@ std::size_t policy_size_bound(const Policy& policy) {
 
 Bytes encode(const Policy& policy) {
   ByteWriter out(policy_size_bound(policy));
-  out.byte(policy.item_registers ? 3 : policy.incarnations ? 2 : policy.upgrade_finished ? 1 : 0);
+  out.byte(static_cast<std::uint8_t>(policy.upgrade));
   out.byte(policy.secret ? 1 : 0);
   write_array(out, policy.secret.value_or(Secret{}));
   out.byte(static_cast<std::uint8_t>(policy.secret_stage));
@@ -152,9 +152,8 @@ Bytes encode(const Policy& policy) {
 Result<Policy> decode_policy(BytesView bytes) {
   ByteReader in(bytes);
   in.require(bytes.size() <= policy_bytes_max);
-  const std::uint8_t upgrades = in.byte();
-  in.require(upgrades <= 3);
-  Policy policy{.upgrade_finished = upgrades >= 1, .incarnations = upgrades >= 2, .item_registers = upgrades >= 3};
+  Policy policy{.upgrade = static_cast<Upgrade>(in.byte())};
+  in.require(policy.upgrade <= newest_release.upgrade);
   const bool has_secret = read_bool(in);
   const auto secret = read_array<Secret>(in);
   if (has_secret) policy.secret = secret;

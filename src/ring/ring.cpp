@@ -74,7 +74,7 @@ Result<Ring> Ring::make(RingParts parts) {
   if (auto fine = check_policy(parts.policy); !fine) return std::unexpected(fine.error());
   auto members = checked_members(std::move(parts.members));
   if (!members) return std::unexpected(members.error());
-  if (!parts.policy.upgrade_finished && names_machines(*members))
+  if (!parts.policy.allows(Feature::machines) && names_machines(*members))
     return fail(ErrorCode::invalid, "a ring names no machines until the upgrade is finished");
 
   Ring ring;
@@ -88,7 +88,7 @@ Result<Ring> Ring::make(RingParts parts) {
   ring.policy_ = std::move(parts.policy);
   ring.versions_ = std::move(parts.versions);
   ring.versions_.resize(ring.partitions_, parts.epoch);
-  if (ring.policy_.incarnations) {
+  if (ring.policy_.allows(Feature::incarnations)) {
     ring.ancestors_ = std::move(parts.ancestors);
     ring.has_moved_ = parts.has_moved;
     ring.replicas_before_ = parts.replicas_before;
@@ -128,7 +128,8 @@ Result<Ring> Ring::make(ClusterId cluster, Epoch epoch, std::uint32_t replicas, 
 
 Result<Ring::Lists> Ring::checked_lists(const Assignment& assignment) const {
   Lists lists{.length = assignment.front().size(), .nodes = {}};
-  const std::size_t longest = std::min<std::size_t>(policy_.incarnations ? replicas_max : replicas_, members_.size());
+  const std::size_t longest =
+      std::min<std::size_t>(policy_.allows(Feature::replica_count_changes) ? replicas_max : replicas_, members_.size());
   if (lists.length == 0 || lists.length > longest)
     return fail(ErrorCode::invalid,
                 fmt::format("partitions have {} replicas instead of 1 to {}", lists.length, longest));
@@ -289,10 +290,8 @@ Result<> check_collections(const Ring& ring) {
                 fmt::format("collections need a partition count that is a power of two, and this cluster has {}. "
                             "Restore a backup into a new cluster with such a count",
                             ring.partitions()));
-  if (ring.policy().incarnations) return {};
-  return fail(ErrorCode::unsupported,
-              "this cluster cannot have collections yet, because older releases cannot read them. Upgrade all nodes, "
-              "then run 'kvcli cluster upgrade finish'");
+  if (ring.policy().allows(Feature::collections)) return {};
+  return std::unexpected(refusal_of(Feature::collections));
 }
 
 Result<> check_item_kind(const Ring& ring, BytesView bucket, bool atomic) {

@@ -39,7 +39,7 @@ struct RingParts {
   std::vector<Epoch> versions;  ///< for each partition; none: all are of this epoch
   std::vector<LineageId> lineages;
   Policy policy{};
-  /// Without Policy::incarnations, Ring::make() drops the following and the members' incarnations.
+  /// Without Feature::incarnations, Ring::make() drops the following and the members' incarnations.
   std::vector<std::uint64_t> ancestors{};
   bool has_moved{};
   std::uint32_t replicas_before{};

@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "gateway/gateway.hpp"
 #include "gateway/redis/server.hpp"
+#include "gateway/state/gateway.hpp"
 #include "node/node.hpp"
 #include "runtime/allocator.hpp"
 #include "runtime/auth/node_security.hpp"
@@ -93,12 +93,13 @@ class Driver final : public EventSink {
   bool in_cluster_ = false;
   bool stopping_ = false;
   std::optional<Instant> wind_down_by_;  ///< set while the stop waits for clients
-  gateway::Gateway gateway_{.wall_time = wall_time,
-                            .now = [this] { return loop_.now(); },
-                            .random = system_random,
-                            .older_member = [this](wire::Version version) { return node_.older_member(version); },
-                            .levels = [this] { return std::pair(node_.config().read, node_.config().write); },
-                            .timeout = [this] { return node_.config().timeout; }};
+  gateway::Gateway gateway_{
+      .wall_time = wall_time,
+      .now = [this] { return loop_.now(); },
+      .random = system_random,
+      .older_member = [this](const ring::PeerFeature& feature) { return node_.older_member(feature.since.protocol); },
+      .levels = [this] { return std::pair(node_.config().read, node_.config().write); },
+      .timeout = [this] { return node_.config().timeout; }};
   UserAccess users_{loop_, log_, node_, gateway_};
   gateway::redis::Server redis_{gateway_};
   FreedMemory freed_memory_;

@@ -151,11 +151,9 @@ OpId Clients::scan(std::size_t client, HostIndex host, const std::set<std::size_
   pursuits_[first].scanned_keys = keys.size();
   return pursue(first, host,
                 {method_for(*keys.begin(), "scan"),
-                 {.r = level(strength), .timeout = habits(client).patience},
-                 gateway::op::Scan{.bucket = Bytes(plain_key(*keys.begin()).bucket()),
-                                   .limit = 3,
-                                   .all_pages = true,
-                                   .items = is_item(*keys.begin())}});
+                 {.r = level(strength), .timeout = habits(client).patience, .all_pages = true},
+                 gateway::op::Scan{
+                     .bucket = Bytes(plain_key(*keys.begin()).bucket()), .limit = 3, .items = is_item(*keys.begin())}});
 }
 
 OpId Clients::submit_ranged(Op op, HostIndex host, gateway::Operation request,
@@ -230,7 +228,7 @@ void Clients::attempt(OpId id, HostIndex host) {
     return world_.agenda().after(notices,
                                  [=, this] { on_outcome(id, number, Outcome::refused, "nobody listens there"); });
   const ring::Policy& policy = *world_.host(host).policy();
-  if (!policy.upgrade_finished && !op.unrecognised) op.unrecognised = Exemption::unfinished_upgrade;
+  if (!policy.allows(ring::Feature::policy) && !op.unrecognised) op.unrecognised = Exemption::unfinished_upgrade;
   gateway::Operation request = pursuits_[id].request;
   if (op.replace && !policy.defaults_of(plain_key(op.key).bucket()).replace) request.options.replace = true;
   if (request.options.request_id != 0 && std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0)

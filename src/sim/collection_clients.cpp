@@ -22,10 +22,11 @@ gateway::Operation next_request(const Query& query, Duration wait) {
     return {&gateway::method_named("item.watch"),
             {.timeout = wait, .keys_only = query.names_only},
             gateway::op::WatchItems{range, cursor, query.from_now && query.pages.empty(), query.limit}};
+  using Shows = gateway::op::Query::Shows;
   const bool counts = query.kind == Ranged::count;
   return {&gateway::method_named(counts ? "item.count" : "item.query"),
           {.keys_only = query.names_only},
-          gateway::op::Query{range, cursor, query.limit, counts}};
+          gateway::op::Query{range, cursor, query.limit, counts ? Shows::count : Shows::values}};
 }
 
 }  // namespace
@@ -170,7 +171,8 @@ OpId CollectionClients::record_delete(Op op) {
 std::vector<HostIndex> CollectionClients::ready_hosts() {
   std::vector<HostIndex> hosts;
   for (HostIndex host = 0; host < world_.hosts(); ++host)
-    if (world_.host(host).ready() && world_.host(host).policy()->incarnations) hosts.push_back(host);
+    if (world_.host(host).ready() && world_.host(host).policy()->allows(ring::Feature::collections))
+      hosts.push_back(host);
   return hosts;
 }
 

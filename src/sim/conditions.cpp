@@ -71,7 +71,7 @@ void Conditions::poll_machines() {
     const bool must_report = host.disk().stalled() && !host.frozen();
     for (HostIndex other = 0; other < world_.hosts(); ++other)
       seen.informs[other].see(!must_report || !world_.network().links().clogged(index, other), now);
-    upgraded &= !host.ready() || host.policy()->upgrade_finished;
+    upgraded &= !host.ready() || host.policy()->allows(ring::Feature::policy);
     running_[host.id()];
     const ring::Ring* ring = ring_of(index);
     if (!ring || (!seen.rings.empty() && seen.rings.back().second.epoch() == ring->epoch())) continue;

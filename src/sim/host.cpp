@@ -52,7 +52,9 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
   gateway_->wall_time = [this] { return clock_.wall(); };
   gateway_->now = [&agenda] { return agenda.now(); };
   gateway_->random = [ids = Random(index_ + 1)]() mutable { return ids.next(); };
-  gateway_->older_member = [this](wire::Version version) { return up() ? node_->older_member(version) : ""; };
+  gateway_->older_member = [this](const ring::PeerFeature& feature) {
+    return up() ? node_->older_member(feature.since.protocol) : "";
+  };
   disk_.on_answered = [this](port::Ticket ticket, Result<storage::Answer> answer) {
     receive(port::StorageAnswered{ticket, std::move(answer)});
   };

@@ -20,7 +20,7 @@ constexpr std::size_t admins = 2;
 void UserAdmins::start(Instant until) {
   until_ = until;
   pause_max_ = 1s * (1U << random_.below(4));
-  const bool founded_finished = world_.host(0).policy()->upgrade_finished;
+  const bool founded_finished = world_.host(0).policy()->allows(ring::Feature::users);
   if (founded_finished) pin_releases();
   if (random_.chance(1, 2)) return;  // in these seeds releases stay mixed, and every ambush hits a change of members
   finished_ = founded_finished;

@@ -104,7 +104,7 @@ Result<ring::Ring> Founder::plan_ring() const {
     members.push_back({.id = probed.node, .zone = probed.zone, .weight = probed.weight, .machine = probed.machine});
     oldest = std::min(oldest, probed.speaks);
   }
-  if (oldest < wire::policy_version)  // The status reports machines that the ring lacks.
+  if (oldest < ring::Feature::machines.since.protocol)  // The status reports machines that the ring lacks.
     for (ring::Member& member : members) member.machine.clear();
   const auto suitable = ring::partitions_for(std::max(expected_nodes_, members.size()), config_.replicas);
   auto assignment = ring::plan(members, config_.partitions.value_or(suitable), config_.replicas);
@@ -114,9 +114,7 @@ Result<ring::Ring> Founder::plan_ring() const {
                            .replicas = config_.replicas,
                            .members = std::move(members),
                            .present = std::move(*assignment),
-                           .policy = {.upgrade_finished = oldest >= wire::policy_version,
-                                      .incarnations = oldest >= wire::incarnation_version,
-                                      .item_registers = oldest >= wire::item_register_version}});
+                           .policy = {.upgrade = ring::last_upgrade_for(oldest)}});
 }
 
 std::vector<std::string> Founder::warnings() const {

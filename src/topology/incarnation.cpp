@@ -47,7 +47,8 @@ bool Incarnation::is_named_in(const ring::Ring& ring) const {
 }
 
 bool Incarnation::is_admitted_in(const ring::Ring& ring) const {
-  const bool needs_admission = ring.policy().incarnations && ring.find(self_) != nullptr && ring.members().size() > 1;
+  const bool needs_admission =
+      ring.policy().allows(ring::Feature::incarnations) && ring.find(self_) != nullptr && ring.members().size() > 1;
   return !needs_admission || is_named_in(ring) || planted(Bug::voted_as_former_self);
 }
 

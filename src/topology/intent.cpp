@@ -60,7 +60,7 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
   const auto stays = [](const ring::Member& member) { return member.standing != ring::Standing::leaving; };
   if (std::ranges::none_of(members, stays))
     return fail(ErrorCode::invalid, "that would leave no member: the last one must keep the data");
-  if (!ring.policy().upgrade_finished)
+  if (!ring.policy().allows(ring::Feature::machines))
     for (ring::Member& member : members) member.machine.clear();
   return members;
 }
@@ -79,7 +79,7 @@ std::set<NodeId> away(const port::View& view) {
 }
 
 Result<ring::Ring> begin(const ring::Ring& settled, const Intent& intent, const std::set<NodeId>& away) {
-  if (!intent.older.empty() && settled.policy().upgrade_finished)
+  if (!intent.older.empty() && settled.policy().allows(ring::Feature::policy))
     return fail(ErrorCode::invalid, too_old_to_join(intent.older));
   auto members = members_after(settled, intent);
   if (!members) return std::unexpected(std::move(members.error()));

@@ -43,7 +43,7 @@ void Register::renew(port::Outbox& out) {
 }
 
 void Register::doubt_votes(port::Outbox& out) {
-  if (ring_ && ring_->policy().incarnations) return;
+  if (ring_ && ring_->policy().allows(ring::Feature::incarnations)) return;
   proposer_.abandon();
   acceptor_.doubt(out);
 }
@@ -56,7 +56,7 @@ void Register::recover_votes(Instant now, port::Outbox& out) {
 }
 
 void Register::on_recovered(port::Outbox& out) {
-  if (!ring_->policy().incarnations) incarnation_.reset(out);
+  if (!ring_->policy().allows(ring::Feature::incarnations)) incarnation_.reset(out);
 }
 
 void Register::set_frozen(bool frozen) {
@@ -65,7 +65,7 @@ void Register::set_frozen(bool frozen) {
 }
 
 void Register::witness(NodeId peer, const wire::WitnessedVote& vote) {
-  if (!ring_ || !ring_->policy().incarnations || ring_->find(peer) == nullptr) return;
+  if (!ring_ || !ring_->policy().allows(ring::Feature::incarnations) || ring_->find(peer) == nullptr) return;
   wire::WitnessedVote& last = witnessed_[peer];
   if (vote.epoch > last.epoch) last = vote;
   if (vote.epoch != last.epoch) return;
@@ -77,7 +77,8 @@ void Register::witness(NodeId peer, const wire::WitnessedVote& vote) {
 wire::WitnessedVote Register::last_vote_of(NodeId peer) const {
   if (const auto found = witnessed_.find(peer); found != witnessed_.end()) return found->second;
   const ring::Member* member = ring_->find(peer);
-  if (!ring_->policy().incarnations || !member || acceptor_.promised().node != ballot_owner(peer, member->incarnation))
+  if (!ring_->policy().allows(ring::Feature::incarnations) || !member ||
+      acceptor_.promised().node != ballot_owner(peer, member->incarnation))
     return {};
   return {.epoch = {ring_->epoch().value + 1}, .promised = acceptor_.promised()};
 }

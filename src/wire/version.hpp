@@ -5,8 +5,8 @@
 namespace starling::wire {
 
 /// A version of the peer protocol. Each node speaks a range of them and says so in its hello; two nodes talk in the
-/// highest that both know. wire/fields.hpp says what exists since which version, docs/reference/deployment.md which
-/// release speaks what.
+/// highest that both know. wire/fields.hpp says what exists since which version, and ring/features.hpp which
+/// release speaks it and which features it enables.
 ///
 /// 2: gossip says what each member runs; an object that is too large for a message goes in parts (causal/parts.hpp);
 /// nodes tell each other whom they do not reach.
@@ -23,21 +23,6 @@ namespace starling::wire {
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 6;
-/// Nodes that speak only earlier versions do not know envelopes, and would show them to clients.
-inline constexpr Version envelope_version = 2;
-/// Nodes that speak this version can decode a ring with a policy.
-inline constexpr Version policy_version = 4;
-/// Nodes that speak this version keep retry records.
-inline constexpr Version retry_record_version = 5;
-/// Nodes that speak this version report whether they are recovering.
-inline constexpr Version health_version = 5;
-/// Nodes that speak this version can decode a ring with incarnations.
-inline constexpr Version incarnation_version = 5;
-
-/// Nodes that speak this version answer a FlowMark, and cache the receipts that leave a register of format 2.
-inline constexpr Version flow_version = 6;
-/// Nodes that speak this version can hold atomic items.
-inline constexpr Version item_register_version = 6;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;

@@ -10,10 +10,10 @@
 #include "causal/compressed.hpp"
 #include "causal/context_token.hpp"
 #include "coordinator/scan_cursor.hpp"
-#include "format/large/envelope.hpp"
+#include "format/large/content.hpp"
 #include "format/msgpack_reader.hpp"
 #include "fuzz.hpp"
-#include "gateway/large/upload_token.hpp"
+#include "gateway/operation/upload_token.hpp"
 #include "lone_node.hpp"
 #include "node/peer_book.hpp"
 #include "ring/change.hpp"
@@ -77,7 +77,8 @@ ring::Ring changing_ring() {
 ring::Ring ring_with_users() {
   const ring::User ann{.name = "ann", .token = {1}, .previous_token = TokenHash{2}, .grants = {.read = {"a", "b"}}};
   const ring::User bob{.name = "bob", .token = {3}, .grants = {.write = {"c"}, .admin = true}};
-  return ring::with_policy(changing_ring(), {.upgrade_finished = true, .secret = Secret{4}, .users = {ann, bob}});
+  return ring::with_policy(changing_ring(),
+                           {.upgrade = ring::Upgrade::to_0_4, .secret = Secret{4}, .users = {ann, bob}});
 }
 
 ring::Ring forced_ring() {
@@ -212,7 +213,7 @@ Inputs client_requests() {
   const auto options = map("bucket", "users", "r", "quorum", "timeout_ms", 100);
   const auto write = map("w", 2, "context", "c0ntext", "request_id", 7);
   const Bytes upload = encode(large::UploadToken{.upload = {}, .key = ring::Key::make("", "film").value(), .bytes = 0});
-  const Bytes handle = encode(large::Manifest{.upload = {}, .bytes = 9, .chunk_bytes = 5});
+  const Bytes handle = encode(format::large::Manifest{.upload = {}, .bytes = 9, .chunk_bytes = 5});
   return {request(1, "hello", array(map("errors", "map", "client", "me"))),
           request(2, "ping", array()),
           request(3, "kv.get", array("alice", options)),

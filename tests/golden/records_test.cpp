@@ -48,7 +48,7 @@ causal::Object retried_object() {
 }
 
 ring::Policy policy_with_bucket() {
-  return {.upgrade_finished = true,
+  return {.upgrade = ring::Upgrade::to_0_4,
           .buckets = {{"b", {true, 1000, {QuorumLevel::Kind::one}, {QuorumLevel::Kind::number, 2}}}}};
 }
 
@@ -75,7 +75,7 @@ ring::Ring changing_ring() {
 ring::Ring ring_with_policy() {
   ring::RingParts parts = changing_ring().parts();
   const ring::Grants grants{.read = {"a", "b"}, .write = {"c"}, .read_all = true, .backup = true};
-  parts.policy = {.upgrade_finished = true,
+  parts.policy = {.upgrade = ring::Upgrade::to_0_4,
                   .secret = Secret{1},
                   .users = {{.name = "ann", .token = {2}, .previous_token = TokenHash{3}, .grants = grants}},
                   .secret_stage = ring::SecretStage::signing};
@@ -83,15 +83,13 @@ ring::Ring ring_with_policy() {
 }
 
 ring::Ring ring_with_incarnation() {
-  const ring::Ring finished = ring::with_policy(changing_ring(), {.upgrade_finished = true, .incarnations = true});
+  const ring::Ring finished = ring::with_policy(changing_ring(), {.upgrade = ring::Upgrade::to_0_5});
   return ring::with_incarnation(finished, NodeId{2}, 77);
 }
 
 ring::Ring ring_with_atomic_items() {
-  return ring::with_policy(changing_ring(), {.upgrade_finished = true,
-                                             .buckets = {{"jobs", {.atomic_items = true}}},
-                                             .incarnations = true,
-                                             .item_registers = true});
+  return ring::with_policy(changing_ring(),
+                           {.upgrade = ring::Upgrade::to_0_6, .buckets = {{"jobs", {.atomic_items = true}}}});
 }
 
 std::vector<wire::MemberUpdate> book() {

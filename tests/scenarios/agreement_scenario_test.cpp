@@ -271,7 +271,7 @@ TEST_CASE("agreement: values that were written under two rings reach every repli
 }
 
 TEST_CASE("agreement: an upgrade finishes after restores, and a snapshot from before it is a new incarnation") {
-  AgreementScene scene(3, wire::policy_version);
+  AgreementScene scene(3, ring::Feature::policy.since.protocol);
   const port::PolicyRequest finish{{.kind = ring::PolicyChange::Kind::finish_upgrade}};
   CHECK_FALSE(scene.succeeds(0, finish));
   for (HostIndex host = 0; host < 3; ++host) {

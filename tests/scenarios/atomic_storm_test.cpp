@@ -48,7 +48,7 @@ class Storm {
   static WorldConfig config_of(std::uint64_t seed) {
     WorldConfig config{.seed = seed, .hosts = replicas_of(seed) + 1, .spare = 1, .engine = EngineKind::memory};
     if (seed % 3 == 0) config.sending = storage::Sending::before_sync;
-    if (upgrades(seed)) config.node.speaks = wire::policy_version;
+    if (upgrades(seed)) config.node.speaks = ring::Feature::policy.since.protocol;
     config.node.replicas = replicas_of(seed);
     config.node.partitions = 1;
     config.node.repair.interval = 200ms;

@@ -178,5 +178,5 @@ TEST_CASE("a member that is down is not taken for an older release after the oth
   for (HostIndex host = 0; host < 2; ++host) scene.world.host(host).start();
   scene.world.run_for(10s);
   REQUIRE(scene.world.host(0).ready());
-  CHECK(scene.world.host(0).gateway()->older_member(wire::envelope_version).empty());
+  CHECK(scene.world.host(0).gateway()->older_member(ring::Feature::envelopes).empty());
 }

@@ -286,7 +286,7 @@ TEST_CASE("everything that older releases would misread waits for the end of the
   CHECK(finished.refusal(0, port::PutRequest{.key = key, .ttl_ms = ring::ttl_ms_max + 1}).code == ErrorCode::invalid);
 
   node::Config older = ExpiryScene::unhealing_node();
-  older.speaks = wire::policy_version - 1;
+  older.speaks = ring::Feature::policy.since.protocol - 1;
   ExpiryScene scene(3, older);
   const std::vector<port::ClientRequest> requests{port::PutRequest{.key = key, .ttl_ms = 1},
                                                   port::PutRequest{.key = key, .expires = 1},

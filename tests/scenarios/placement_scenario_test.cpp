@@ -88,7 +88,7 @@ TEST_CASE("replicas stay on different machines through every change, and survive
 
 TEST_CASE("an upgrade reports shared machines, and moves nothing until the operator says so") {
   node::Config older = Scene::small_node();
-  older.speaks = wire::policy_version - 1;
+  older.speaks = ring::Feature::policy.since.protocol - 1;
   Placed scene({.hosts = 6, .machines = 3, .node = older});
   const auto before = scene.ring().parts().present;
   for (HostIndex host = 0; host < 6; ++host) {

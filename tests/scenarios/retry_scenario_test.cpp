@@ -265,7 +265,8 @@ TEST_CASE("retries: they succeed and run once while replicas speak an older prot
       CAPTURE(older);
       RetryScene scene(4);
       const std::vector<HostIndex> hosts(scene.owners.begin(), scene.owners.begin() + std::ptrdiff_t(older));
-      for (const HostIndex host : hosts) scene.world.host(host).install(wire::retry_record_version - 1);
+      for (const HostIndex host : hosts)
+        scene.world.host(host).install(ring::Feature::retry_records.since.protocol - 1);
       scene.restart(hosts);
       scene.begin(kind);
       scene.next_attempt();

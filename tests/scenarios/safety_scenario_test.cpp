@@ -518,7 +518,7 @@ TEST_CASE("replicas: members, levels, health and the upgrade must allow the coun
   CHECK(site.set_replicas(1).contains("more replicas than 1"));
   site.world.host(3).kill();
   CHECK(site.set_replicas(2).contains("'n3' is unreachable"));
-  node.speaks = wire::policy_version;
+  node.speaks = ring::Feature::policy.since.protocol;
   CHECK(Site(3, node).set_replicas(2).contains("upgrade finish"));
 }
 

@@ -209,7 +209,7 @@ TEST_CASE("users: a node that is rolled back while it is cut off does not call t
 
 TEST_CASE("users: the upgrade is finished only when all members are upgraded, and then no older node joins") {
   node::Config older = Scene::small_node();
-  older.speaks = wire::policy_version - 1;
+  older.speaks = ring::Feature::policy.since.protocol - 1;
   WithUsers scene(4, 1, older);
   scene.restart_with(0, wire::newest_version);
   scene.restart_with(1, wire::newest_version);

@@ -45,7 +45,7 @@ void PaxosWorld::disconnect(NodeId node, NodeId peer) {
 }
 
 void PaxosWorld::set_upgraded(bool finished) {
-  policy.incarnations = finished;
+  policy.upgrade = finished ? ring::Upgrade::to_0_5 : ring::Upgrade::to_0_4;
   ring_ = ring::with_policy(*ring_, policy);
   for (const NodeId node : {a, b, c, d}) announce_ring(node);
 }

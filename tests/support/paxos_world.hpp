@@ -103,7 +103,7 @@ class PaxosWorld {
 
   ring::Key key = *ring::Key::make_atomic("bucket", "key");
   ClusterTime time{.earliest = {}, .latest = WallTime{}};  ///< advances only in skip()
-  ring::Policy policy{.upgrade_finished = true, .buckets = {{"sessions", {.ttl_ms = 700}}}, .incarnations = true};
+  ring::Policy policy{.upgrade = ring::Upgrade::to_0_5, .buckets = {{"sessions", {.ttl_ms = 700}}}};
   bool loses_batch_merges{};
   std::size_t messages{};
   std::size_t writes{};  ///< of rows

@@ -19,6 +19,8 @@
 
 namespace starling::gateway::large {
 
+using namespace format::large;
+
 namespace {
 
 /// Returns a value of the chunk that the write with this id did not store, or null.
@@ -251,7 +253,7 @@ class Upload final : public Task::State {
 
 void begin_upload(Task& task, const ring::Key& key, const Declared& declared, Then<const UploadToken&> then) {
   const Gateway& gateway = task.gateway();
-  if (const std::string older = gateway.older_member(wire::envelope_version); !older.empty())
+  if (const std::string older = gateway.older_member(ring::Feature::envelopes); !older.empty())
     return task.fail(
         {ErrorCode::unsupported,
          fmt::format("node {} runs a release that does not support values of more than 8 MiB: upgrade it first",

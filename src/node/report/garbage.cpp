@@ -29,7 +29,8 @@ std::string list_names(const std::vector<NodeId>& nodes, const port::StatusReply
 GarbageWait wait_for_members(const std::vector<NodeId>& nodes, const ring::Ring& ring,
                              const port::StatusReply& status) {
   const std::string names = list_names(nodes, status);
-  if (!ring.policy().incarnations) return {"member", names + " to return, because the upgrade is not finished"};
+  if (!ring.policy().allows(ring::Feature::exclusions))
+    return {"member", names + " to return, because the upgrade is not finished"};
   if (!ring.settled()) return {"member", names + " to return, or the ring change to end"};
   const auto is_dispensable = [&](NodeId node) { return ring::can_exclude(ring, node); };
   if (status.partitions_below_quorum > 0 || !std::ranges::all_of(nodes, is_dispensable))

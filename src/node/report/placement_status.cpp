@@ -30,7 +30,8 @@ std::size_t colocated_partitions(const Cluster& cluster) {
 
 std::optional<port::Problem> colocation_problem(const Cluster& cluster) {
   const ring::Ring& ring = cluster.ring();
-  const std::size_t count = ring.settled() && ring.policy().upgrade_finished ? colocated_partitions(cluster) : 0;
+  const std::size_t count =
+      ring.settled() && ring.policy().allows(ring::Feature::machines) ? colocated_partitions(cluster) : 0;
   if (count == 0) return std::nullopt;
   return port::Problem{
       fmt::format("{} of {} partitions have several replicas on one machine, although there are other machines", count,
@@ -78,7 +79,7 @@ std::optional<std::string> zone_loss_warning(const ring::Ring& ring) {
 }  // namespace
 
 std::optional<std::string> deferred_machine_warning(const Cluster& cluster, std::vector<ring::Member> joiners) {
-  if (cluster.ring().policy().upgrade_finished) return std::nullopt;
+  if (cluster.ring().policy().allows(ring::Feature::machines)) return std::nullopt;
   std::vector<ring::Member> nodes = std::move(joiners);
   for (const ring::Member& member : cluster.ring().members()) nodes.push_back(as_configured(cluster, member));
   std::set<std::string_view> seen;

@@ -185,8 +185,8 @@ port::StatusReply make_status(StatusSource source) {
   if (source.ring) {
     status.cluster = source.ring->cluster();
     status.epoch = source.ring->epoch();
-    status.upgrade_finished = source.ring->policy().upgrade_finished;
-    status.upgrade_pending = !source.ring->policy().item_registers;
+    status.upgrade_finished = source.ring->policy().allows(ring::Feature::policy);
+    status.upgrade_pending = source.ring->policy().upgrade_pending();
     status.replicas = source.ring->replicas();
     status.partitions = source.ring->partitions();
     status.collections = largest_collections(*source.ring, source.members);

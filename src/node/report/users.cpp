@@ -59,7 +59,7 @@ port::UsersReply report_users(const Cluster& cluster, Instant now) {
   port::UsersReply reply{policy.users, cluster.token_uses.of(policy)};
   for (const ring::Member& member : cluster.ring().members())
     if (cluster.reaches.report_of(member.id, now) == nullptr || !cluster.membership.reachable(member.id) ||
-        cluster.membership.speaks(member.id) < wire::health_version)
+        !cluster.membership.supports(member.id, ring::Feature::health_reports))
       reply.unreported.push_back(short_name_of(cluster.membership, member.id));
   std::ranges::sort(reply.unreported);
   return reply;

@@ -72,7 +72,7 @@ class Stop {
     for (const ring::Member& member : cluster_.ring().members()) {
       if (absent.contains(member.id)) continue;
       present += member.standing == ring::Standing::active ? 1 : 0;
-      if (cluster_.membership.speaks(member.id) < wire::health_version) older.push_back(member.id);
+      if (!cluster_.membership.supports(member.id, ring::Feature::health_reports)) older.push_back(member.id);
     }
     if (2 * present <= cluster_.ring().members().size())
       found.emplace_back(

@@ -142,7 +142,7 @@ Result<> ChangeCheck::check_receiver(NodeId node, PartitionSize gained, Instant 
     usage = joiner->usage;
   else if (const wire::Reach* report = cluster_->reaches.report_of(node, now))
     usage = report->usage;
-  else if (cluster_->membership.reachable(node) && cluster_->membership.speaks(node) > wire::oldest_version)
+  else if (cluster_->membership.reachable(node) && cluster_->membership.supports(node, ring::Feature::reach_reports))
     return fail(ErrorCode::not_ready, fmt::format("node '{}' has not reported its free space: try again", name));
   if (!usage) return {};
 

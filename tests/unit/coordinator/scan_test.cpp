@@ -314,7 +314,7 @@ TEST_CASE("a listing of atomic keys reads those on which the replicas differ") {
   Cluster cluster;
   cluster.world.ask(port::ScanRequest{.atomic = true});
   CHECK(cluster.world.answer<port::Failure>().error.code == ErrorCode::unsupported);  // backups go on without them
-  cluster.world.ring = ring::with_policy(cluster.world.ring, {.upgrade_finished = true});
+  cluster.world.ring = ring::with_policy(cluster.world.ring, {.upgrade = ring::Upgrade::to_0_4});
   const auto store = [&](BytesView name, std::uint64_t round, std::optional<Bytes> value, std::vector<NodeId> where) {
     const auto key = *ring::Key::make_atomic("b", name);
     auto proposal = atomic::to_sibling({{Epoch{5}, round}, round, std::move(value)});

@@ -29,7 +29,7 @@ struct Server {
   std::string ask(const std::string& bytes) {
     HttpClient client;
     client.gateway.random = [this] { return ++uploads; };
-    client.gateway.older_member = [this](wire::Version) { return older_member; };
+    client.gateway.older_member = [this](const ring::PeerFeature&) { return older_member; };
     std::string answer;
     std::string_view rest = bytes;
     while (!client.session.closing()) {
@@ -226,7 +226,7 @@ TEST_CASE("an upload goes on where it was, and is a value when it is ended") {
   const auto rest_from = [&](std::size_t from) {
     return server.put(path, film.substr(from), fmt::format("Content-Range: bytes {}-9499999/9500000\r\n", from));
   };
-  const std::string gap = rest_from(offset + gateway::large::chunk_bytes);
+  const std::string gap = rest_from(offset + format::large::chunk_bytes);
   CHECK(status_of(gap) == 409);
   CHECK(field_of(gap, "Starling-Offset") == std::to_string(offset));
   CHECK(body_of(rest_from(offset)) == "{\"offset\":9500000}\n");

@@ -1,7 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "channel_client.hpp"
-#include "gateway/methods.hpp"
+#include "gateway/operation/methods.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -30,7 +30,7 @@ struct Declarations {
     return std::holds_alternative<port::Failure>(client.outcome.value());
   }
 
-  ring::Policy policy{.upgrade_finished = true, .incarnations = true, .item_registers = true};
+  ring::Policy policy{.upgrade = ring::Upgrade::to_0_6};
   Gateway gateway{.random = [ids = Random(1)]() mutable { return ids.next(); }};
   StoreNode node;
   ChannelClient first{gateway, node}, second{gateway, node};

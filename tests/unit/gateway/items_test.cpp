@@ -80,7 +80,7 @@ TEST_CASE("items: invalid names, ranges and sizes never reach the core") {
 
 TEST_CASE("items: a value is stored in one piece, and stays plain if it imitates a manifest") {
   SampleStore store;
-  for (const Bytes& value : {noise(protocol::item_value_bytes_max), large::wrap({store.manifest, {}})}) {
+  for (const Bytes& value : {noise(protocol::item_value_bytes_max), format::large::wrap({store.manifest, {}})}) {
     const auto before = store.writes;
     store.exchange(Caller::Via::http, http::request("PUT /v1/items/film?collection=film", "If-Match: *\r\n", value));
     CHECK(store.writes == before + 1);
@@ -91,7 +91,7 @@ TEST_CASE("items: a value is stored in one piece, and stays plain if it imitates
 
 TEST_CASE("items: a miss does not look for an atomic key") {
   TestClient client;
-  client.gateway.access.set_policy({.upgrade_finished = true});
+  client.gateway.access.set_policy({.upgrade = ring::Upgrade::to_0_4});
   client.call(1, "item.touch", array("c", "k", 5));
   CHECK(client.answer_with(port::PutReply{.unchanged = true}) == R"([1,1,null,{"found":false}])");
 }

@@ -4,8 +4,8 @@
 
 #include "base/crc32.hpp"
 #include "format/large/chunks.hpp"
+#include "format/large/content.hpp"
 #include "format/large/entry.hpp"
-#include "format/large/envelope.hpp"
 #include "format/reserved_bucket.hpp"
 #include "store_node.hpp"
 #include "test_client.hpp"
@@ -169,7 +169,7 @@ TEST_CASE("a commit after parallel pieces reads few of them, and a client that n
     }
     CHECK((std::exchange(read_back, 0) == 0) == names_progress);
     CHECK(beside.text("kv.upload_commit", array(bin(last))).contains("siblings"));
-    CHECK(read_back <= large::chunks_ahead_max);
+    CHECK(read_back <= format::large::chunks_ahead_max);
   }
 }
 
@@ -209,8 +209,9 @@ TEST_CASE("a client that knows no large values is told the size and the way") {
 TEST_CASE("a scan names large values apart from the others") {
   TestClient client;
   client.call(1, "kv.scan", array());
-  const Bytes stored = large::wrap({.value = large::Manifest{.upload = {}, .bytes = 10, .chunk_bytes = 5}, .type = {}});
-  const Bytes typed = large::wrap({.value = "<p>"s, .type = "text/html"});
+  const Bytes stored =
+      format::large::wrap({.value = format::large::Manifest{.upload = {}, .bytes = 10, .chunk_bytes = 5}, .type = {}});
+  const Bytes typed = format::large::wrap({.value = "<p>"s, .type = "text/html"});
   CHECK(client.answer_with(port::ScanReply{.items = {{"k", {"small", stored, typed}, "c"}}, .cursor = {}})
             .starts_with(R"([1,1,null,{"items":[{"key":"k","values":["small","<p>"],"context":"c",)"
                          R"("content_types":["","text/html"],"large":[{"size":10,"read":")"));
@@ -218,7 +219,8 @@ TEST_CASE("a scan names large values apart from the others") {
 
 TEST_CASE("what looks like an envelope is written and read as the text that it is") {
   Beside beside;
-  const Bytes text = large::wrap({.value = large::Manifest{.upload = {}, .bytes = 10, .chunk_bytes = 5}, .type = {}});
+  const Bytes text =
+      format::large::wrap({.value = format::large::Manifest{.upload = {}, .bytes = 10, .chunk_bytes = 5}, .type = {}});
   beside.text("kv.put", array("k", bin(text)));
   CHECK(bytes_in(field(beside.answer("kv.get", array("k", map("large", true))), "values").via.array.ptr[0]) == text);
   beside.text("kv.mput", array(array(array("m", bin(text)))));
@@ -245,7 +247,7 @@ TEST_CASE("an upload that was aborted is over") {
 
 TEST_CASE("no upload begins where the node refuses it") {
   Beside beside;
-  beside.client.gateway.older_member = [](wire::Version) { return "n3"; };
+  beside.client.gateway.older_member = [](const ring::PeerFeature&) { return "n3"; };
   CHECK(beside.text("kv.upload_begin", array("film")).starts_with(R"([1,1,"UNSUPPORTED node n3 runs a release)"));
   CHECK(beside.node.writes == 0);
 }
@@ -274,7 +276,7 @@ TEST_CASE("of the parts that a client asks for at once few are gathered at a tim
   const auto read = beside.answer("kv.get", array("film", map("large", true)));
   const Bytes handle = bytes_in(field(read, "values").via.array.ptr[0].via.map.ptr[1].val);
   for (std::size_t i = 0; i < 9; ++i) beside.client.call(i, "kv.read", array(bin(handle), i * part, part));
-  CHECK(beside.client.asked.size() == 2 * part / large::chunk_bytes);
+  CHECK(beside.client.asked.size() == 2 * part / format::large::chunk_bytes);
   beside.client.call(9, "kv.get", array("small"));
   CHECK(beside.client.newest<port::GetRequest>().key.key() == "small");
 
@@ -317,7 +319,7 @@ TEST_CASE("a commit on slow disks still records that its manifest has landed, so
   upload(beside, "film", pattern(2000));
   const auto is_final = [](const auto& stored) {
     if (ring::classify(stored.first) != ring::KeyKind::upload_entry) return false;
-    return large::decode_entry(stored.second.back().value).value().is_final();
+    return format::large::decode_entry(stored.second.back().value).value().is_final();
   };
   CHECK(std::ranges::count_if(beside.node.keys, is_final) == 1);
 }

@@ -16,7 +16,7 @@ const port::AtomicReply an_atomic_key{.version = 7, .value = "v"};
 struct UpgradedClient : HttpClient {
   UpgradedClient() {
     ring::Policy policy;
-    policy.upgrade_finished = true;
+    policy.upgrade = ring::Upgrade::to_0_4;
     gateway.access.set_policy(policy);
   }
 };

@@ -11,9 +11,9 @@
 
 #include "channel_client.hpp"
 #include "gateway/http/json/json.hpp"
-#include "gateway/http/routing/handles.hpp"
 #include "gateway/http/routing/parameters.hpp"
 #include "gateway/http/session.hpp"
+#include "gateway/http/syntax/handles.hpp"
 #include "gateway/text/session.hpp"
 #include "names.hpp"
 #include "test_client.hpp"
@@ -46,7 +46,7 @@ struct SampleStore : TinyStore {
         {"other", {.write = {"other"}}}, {"read_all", {.read_all = true}},
         {"reader", {.read = {""}}},      {"write_all", {.write_all = true}},
         {"writer", {.write = {""}}}};
-    policy = {.upgrade_finished = true, .secret = Secret{7}};
+    policy = {.upgrade = ring::Upgrade::to_0_4, .secret = Secret{7}};
     for (const auto& [name, grants] : users) policy.users.push_back({name, hash_token("stl_" + name), {}, grants});
     gateway.access.set_policy(policy);
     gateway.access.set_key_tokens({hash_token("stl_key")});
@@ -109,7 +109,7 @@ struct SampleStore : TinyStore {
     return output;
   }
 
-  large::Manifest manifest;
+  format::large::Manifest manifest;
   large::UploadToken open;
   ring::Policy policy;
   Remote remote{.address = "192.0.2.1:5000"};

@@ -145,7 +145,7 @@ TEST_CASE("a client that sends nothing is owed nothing") {
 
 TEST_CASE("DEL does not report success for an atomic key") {
   Socket socket;
-  socket.gateway.access.set_policy({.upgrade_finished = true});
+  socket.gateway.access.set_policy({.upgrade = ring::Upgrade::to_0_4});
   socket.send("DEL k\n");
   CHECK(socket.answer_with(port::PutReply{.unchanged = true}).empty());
   CHECK(socket.answer_with(port::AtomicReply{.version = 7}).contains("the key is atomic"));

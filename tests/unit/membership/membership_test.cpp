@@ -398,8 +398,8 @@ TEST_CASE("what the book says of ourselves makes this life later than that one")
 TEST_CASE("a member that gossip has not described speaks the version that the ring requires") {
   LoneMember member(1);
   const NodeId unheard{77};
-  member.room.on_ring(Epoch{2}, {LoneMember::us(), unheard}, wire::policy_version);
-  CHECK(member.room.speaks(unheard) == wire::policy_version);
+  member.room.on_ring(Epoch{2}, {LoneMember::us(), unheard}, ring::Feature::policy.since.protocol);
+  CHECK(member.room.speaks(unheard) == ring::Feature::policy.since.protocol);
 }
 
 TEST_CASE("stale timers are ignored") {

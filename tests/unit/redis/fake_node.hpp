@@ -21,7 +21,7 @@ struct FakeNode {
   FakeNode() { set_upgraded(true); }
   void set_upgraded(bool upgraded) {
     ring::Policy policy;
-    policy.incarnations = upgraded;
+    policy.upgrade = upgraded ? ring::Upgrade::to_0_5 : ring::Upgrade::none;
     gateway.access.set_policy(policy);
   }
 

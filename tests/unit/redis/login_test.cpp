@@ -21,13 +21,13 @@ struct SecuredNode : FakeNode {
         {"other", {.write = {"redis1"}}},   {"read_all", {.read_all = true}}, {"reader", {.read = {"redis0"}}},
         {"write_all", {.write_all = true}}, {"writer", {.write = {"redis0"}}}};
     for (const auto& [name, grants] : users) policy.users.push_back({name, hash_token("stl_" + name), {}, grants});
-    policy.incarnations = true;
+    policy.upgrade = ring::Upgrade::to_0_5;
     gateway.access.set_policy(policy);
     gateway.access.set_mode(gateway::SecurityMode::secured);
     gateway.access.audit = [this](const gateway::AuditEvent& event) { audited.emplace_back(name_of(event.kind)); };
   }
 
-  ring::Policy policy{.upgrade_finished = true, .secret = Secret{7}};
+  ring::Policy policy{.upgrade = ring::Upgrade::to_0_4, .secret = Secret{7}};
   Words audited;
 };
 

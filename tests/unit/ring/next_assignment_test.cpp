@@ -26,7 +26,7 @@ Result<Ring> ring_of(std::uint32_t replicas, const std::vector<Member>& members,
                      .replicas = replicas,
                      .members = members,
                      .present = assignment,
-                     .policy = {.upgrade_finished = true}});
+                     .policy = {.upgrade = Upgrade::to_0_4}});
 }
 
 /// Returns the fewest machines that a list spans.

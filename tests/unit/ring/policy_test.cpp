@@ -23,7 +23,7 @@ User user_named(const std::string& name, Grants grants = {}) {
 }
 
 Policy two_users() {
-  return {.upgrade_finished = true,
+  return {.upgrade = Upgrade::to_0_4,
           .secret = Secret{7},
           .users = {user_named("ann", {.read = {"a", "b"}, .monitor = true}), user_named("bob", {.write = {"c"}})}};
 }
@@ -90,7 +90,7 @@ TEST_CASE("bad names, taken names and tokens, and unknown users are refused") {
 }
 
 TEST_CASE("a policy is bounded in users and in bytes") {
-  Policy full{.upgrade_finished = true};
+  Policy full{.upgrade = Upgrade::to_0_4};
   for (std::size_t i = 0; i < users_max; ++i) full.users.push_back(user_named("u" + std::to_string(10'000 + i)));
   CHECK(check_policy(full));
   CHECK(refusal_of(full, {PolicyKind::add, user_named("more")}) == ErrorCode::invalid);
@@ -115,7 +115,7 @@ TEST_CASE("only a ring with a policy has the new format, and its bytes are canon
 }
 
 TEST_CASE("a new incarnation follows in every stage, ends its partitions' rounds, and stays") {
-  const Ring settled = three_members({.upgrade_finished = true, .incarnations = true});
+  const Ring settled = three_members({.upgrade = Upgrade::to_0_5});
   std::vector<Member> members(settled.members().begin(), settled.members().end());
   members.front().standing = Standing::leaving;
   const NodeId node = members.back().id;
@@ -130,7 +130,7 @@ TEST_CASE("a new incarnation follows in every stage, ends its partitions' rounds
     RingParts unfenced = next.parts();
     unfenced.versions = ring.parts().versions;
     CHECK_FALSE(may_follow(ring, Ring::make(unfenced).value()));
-    CHECK_FALSE(may_follow(next, with_policy(next, {.upgrade_finished = true})));
+    CHECK_FALSE(may_follow(next, with_policy(next, {.upgrade = Upgrade::to_0_4})));
   }
   CHECK(begin_change(with_incarnation(settled, node, 7), members, assignment)->find(node)->incarnation == 7);
 }
@@ -149,12 +149,12 @@ TEST_CASE("every derived ring keeps the policy, and a new policy follows in ever
     CHECK(may_follow(ring, next));
     CHECK(next.parts().versions == ring.parts().versions);
     CHECK_FALSE(may_follow(ring, with_policy(ring, {})));
-    CHECK_FALSE(may_follow(ring, with_policy(ring, {.upgrade_finished = true, .secret = Secret{8}})));
+    CHECK_FALSE(may_follow(ring, with_policy(ring, {.upgrade = Upgrade::to_0_4, .secret = Secret{8}})));
   }
 }
 
 TEST_CASE("bucket defaults change one by one, survive the encoding, and vanish when all are reset") {
-  Policy policy{.upgrade_finished = true};
+  Policy policy{.upgrade = Upgrade::to_0_4};
   const auto set = [&](BucketChange change) {
     policy = ring::apply(policy, {.kind = PolicyKind::set_bucket, .bucket = std::move(change)}).value();
     CHECK(decode_policy(encode(policy)) == policy);
@@ -169,7 +169,7 @@ TEST_CASE("bucket defaults change one by one, survive the encoding, and vanish w
 }
 
 TEST_CASE("bucket defaults beyond their limits are refused") {
-  Policy policy{.upgrade_finished = true};
+  Policy policy{.upgrade = Upgrade::to_0_4};
   const auto refusal = [&](BucketChange change) {
     return refusal_of(policy, {.kind = PolicyKind::set_bucket, .bucket = std::move(change)});
   };
@@ -188,7 +188,7 @@ TEST_CASE("no rotation drops a token that its caller has not seen, and each toke
   };
   Policy policy = two_users();
   CHECK(ring::apply(policy, rotation("second", 20)).error().message.contains("upgrade finish"));
-  policy.incarnations = true;
+  policy.upgrade = Upgrade::to_0_5;
   policy.users[0].expires_ms = 10;
   policy = ring::apply(policy, rotation("second", 20)).value();
   CHECK((policy.users[0].previous_expires_ms == 10 && policy.users[0].expires_ms == 20));
