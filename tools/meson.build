@@ -1,3 +1,6 @@
+# Each program has a folder, but all are declared here: subdir('kvcli') would create the directory build/tools/kvcli,
+# which is the program's path.
+
 tool_args = '-DSTARLING_VERSION="@0@"'.format(meson.project_version())
 
 # Only what is included in quotes is looked for here: beside C++'s <compare>, there is a program of that name.
@@ -16,6 +19,13 @@ if not get_option('tools')
   subdir_done()
 endif
 
+# These are compiled in one unit with each program that uses them.
+command_line_sources = files('common/common_flags.cpp', 'common/plain_help.cpp')
+interrupt_sources = files('common/interrupt.cpp')
+load_sources = files(
+  'common/load/histogram.cpp', 'common/load/keys.cpp', 'common/load/mix.cpp', 'common/load/process_cpu.cpp',
+  'common/load/ranges.cpp', 'common/load/rate_timer.cpp', 'common/load/stretches.cpp')
+
 fs = import('fs')
 completion_scripts = configure_file(input: 'kvcli/completion/completion_scripts.cpp.in', output: 'completion_scripts.cpp',
   configuration: {
@@ -24,28 +34,35 @@ completion_scripts = configure_file(input: 'kvcli/completion/completion_scripts.
     'fish': fs.read('kvcli/completion/kvcli.fish'),
   })
 kvcli = executable('kvcli', completion_scripts,
-  'kvcli/atomic/atomic_commands.cpp', 'kvcli/atomic/guarded_process.cpp',
-  'kvcli/atomic/descendants.cpp', 'kvcli/atomic/guard.cpp', 'kvcli/atomic/signal_stop.cpp',
-  'kvcli/atomic/lock_command.cpp', 'kvcli/data/bucket_commands.cpp', 'kvcli/data/expiry.cpp', 'kvcli/data/other_kind.cpp', 'kvcli/data/prefix_commands.cpp',
-  'kvcli/data/item_commands.cpp', 'kvcli/data/listing.cpp',
-  'kvcli/agreement.cpp', 'kvcli/data/download_file.cpp', 'kvcli/parsing/as_typed.cpp', 'kvcli/parsing/repeated_flags.cpp',
-  'kvcli/backup/backup_commands.cpp', 'kvcli/backup/restore_command.cpp', 'kvcli/backup/console.cpp', 'kvcli/backup/export_commands.cpp', 'kvcli/data/upload_commands.cpp',
-  'kvcli/backup/key_flags.cpp', 'kvcli/backup/redis_import_command.cpp', 'kvcli/cluster/reclaim_command.cpp',
-  'kvcli/data/batch_commands.cpp', 'kvcli/cluster/change_commands.cpp', 'kvcli/cluster/change_words.cpp',
-  'kvcli/cluster/can_stop_command.cpp', 'kvcli/cluster/client_addresses.cpp', 'kvcli/cluster/reconcile_command.cpp',
-  'kvcli/cluster/cluster_commands.cpp', 'kvcli/cluster/cluster_grammar.cpp', 'kvcli/completion/completion.cpp', 'kvcli/data/data_commands.cpp',
-  'kvcli/exit_code.cpp', 'kvcli/parsing/grammar.cpp', 'kvcli/completion/known_names.cpp',
-  'kvcli/data/large_values.cpp', 'kvcli/main.cpp', 'kvcli/parsing/suggestions.cpp', 'kvcli/cluster/member_words.cpp',
-  'kvcli/output.cpp', 'kvcli/cluster/peer_names.cpp', 'kvcli/completion/position.cpp', 'kvcli/shell/prompt.cpp', 'kvcli/parsing/run_line.cpp', 'kvcli/data/trace_format.cpp',
-  'kvcli/progress.cpp', 'kvcli/cluster/repair_commands.cpp', 'kvcli/text/pair_reader.cpp', 'kvcli/session.cpp', 'kvcli/shell/shell.cpp',
-  'kvcli/shell/shell_words.cpp', 'kvcli/data/sibling_commands.cpp',
-  'kvcli/state_directory.cpp', 'kvcli/cluster/status_command.cpp', 'kvcli/data/transfer_progress.cpp', 'kvcli/data/upload_checkpoint.cpp',
-  'kvcli/cluster/upgrade_command.cpp', 'kvcli/security/grant_words.cpp', 'kvcli/security/key_commands.cpp',
-  'kvcli/security/ca_command.cpp', 'kvcli/security/cluster_hosts.cpp',
-  'kvcli/security/policy_report.cpp', 'kvcli/security/security_grammar.cpp', 'kvcli/security/security_status.cpp',
-  'kvcli/security/token_commands.cpp', 'kvcli/security/token_times.cpp', 'kvcli/security/user_commands.cpp',
-  'kvcli/parsing/usage_errors.cpp', 'kvcli/cluster/watch.cpp', 'common/common_flags.cpp', 'common/interrupt.cpp',
-  'common/plain_help.cpp',
+  'kvcli/grammar.cpp', 'kvcli/main.cpp',
+  'kvcli/backup/backup_commands.cpp', 'kvcli/backup/console.cpp', 'kvcli/backup/export_commands.cpp',
+  'kvcli/backup/key_flags.cpp', 'kvcli/backup/redis_import_command.cpp', 'kvcli/backup/restore_command.cpp',
+  'kvcli/cluster/can_stop_command.cpp', 'kvcli/cluster/change_commands.cpp', 'kvcli/cluster/change_words.cpp',
+  'kvcli/cluster/client_addresses.cpp', 'kvcli/cluster/cluster_commands.cpp', 'kvcli/cluster/cluster_grammar.cpp',
+  'kvcli/cluster/peer_names.cpp', 'kvcli/cluster/reclaim_command.cpp', 'kvcli/cluster/reconcile_command.cpp',
+  'kvcli/cluster/repair_commands.cpp', 'kvcli/cluster/status_command.cpp', 'kvcli/cluster/upgrade_command.cpp',
+  'kvcli/cluster/watch.cpp',
+  'kvcli/completion/completion.cpp', 'kvcli/completion/known_names.cpp',
+  'kvcli/data/atomic_commands.cpp', 'kvcli/data/batch_commands.cpp', 'kvcli/data/bucket_commands.cpp',
+  'kvcli/data/data_commands.cpp', 'kvcli/data/download_file.cpp', 'kvcli/data/expiry.cpp',
+  'kvcli/data/item_commands.cpp', 'kvcli/data/large_values.cpp', 'kvcli/data/listing.cpp', 'kvcli/data/other_kind.cpp',
+  'kvcli/data/pair_reader.cpp', 'kvcli/data/prefix_commands.cpp', 'kvcli/data/sibling_commands.cpp',
+  'kvcli/data/trace_format.cpp', 'kvcli/data/transfer_progress.cpp', 'kvcli/data/upload_checkpoint.cpp',
+  'kvcli/data/upload_commands.cpp',
+  'kvcli/lock/descendants.cpp', 'kvcli/lock/guard.cpp', 'kvcli/lock/guarded_process.cpp', 'kvcli/lock/lock_command.cpp',
+  'kvcli/lock/signal_stop.cpp',
+  'kvcli/output/agreement.cpp', 'kvcli/output/exit_code.cpp', 'kvcli/output/member_words.cpp',
+  'kvcli/output/output.cpp', 'kvcli/output/progress.cpp',
+  'kvcli/parsing/as_typed.cpp', 'kvcli/parsing/grammar_builder.cpp', 'kvcli/parsing/position.cpp',
+  'kvcli/parsing/repeated_flags.cpp', 'kvcli/parsing/run_line.cpp', 'kvcli/parsing/suggestions.cpp',
+  'kvcli/parsing/usage_errors.cpp',
+  'kvcli/security/ca_command.cpp', 'kvcli/security/cluster_hosts.cpp', 'kvcli/security/grant_words.cpp',
+  'kvcli/security/key_commands.cpp', 'kvcli/security/policy_report.cpp', 'kvcli/security/security_grammar.cpp',
+  'kvcli/security/security_status.cpp', 'kvcli/security/token_commands.cpp', 'kvcli/security/token_times.cpp',
+  'kvcli/security/user_commands.cpp',
+  'kvcli/session/session.cpp', 'kvcli/session/state_directory.cpp',
+  'kvcli/shell/prompt.cpp', 'kvcli/shell/shell.cpp', 'kvcli/shell/shell_words.cpp',
+  command_line_sources, interrupt_sources,
   implicit_include_directories: false,
   link_with: version,
   # It mostly parses flags and prints answers. That compiles a quarter faster at -O1; its libraries keep their level.
@@ -68,10 +85,9 @@ kvcheck = executable('kvcheck',
   install: true)
 
 kvbench = executable('kvbench',
-  'kvbench/flags.cpp', 'kvbench/histogram.cpp', 'kvbench/keys.cpp', 'kvbench/lanes.cpp', 'kvbench/ledger.cpp', 'kvbench/main.cpp',
-  'kvbench/rate_timer.cpp', 'kvbench/mix.cpp', 'kvbench/prepare.cpp', 'kvbench/process_cpu.cpp', 'kvbench/report.cpp',
-  'kvbench/ranges.cpp', 'kvbench/run.cpp', 'kvbench/stretches.cpp', 'kvbench/values.cpp', 'common/common_flags.cpp', 'kvbench/floor.cpp', 'kvbench/forget.cpp', 'common/interrupt.cpp',
-  'common/plain_help.cpp',
+  'kvbench/flags.cpp', 'kvbench/floor.cpp', 'kvbench/forget.cpp', 'kvbench/lanes.cpp', 'kvbench/ledger.cpp',
+  'kvbench/main.cpp', 'kvbench/prepare.cpp', 'kvbench/report.cpp', 'kvbench/run.cpp', 'kvbench/values.cpp',
+  command_line_sources, interrupt_sources, load_sources,
   implicit_include_directories: false,
   link_with: version,
   dependencies: [tools_include, client, storage, cli11, fmt, nlohmann_json],
@@ -79,9 +95,9 @@ kvbench = executable('kvbench',
 
 # What tools/compare loads the others with.
 otherbench = executable('otherbench',
-  'kvbench/others/etcd.cpp', 'kvbench/others/keys.cpp', 'kvbench/others/load.cpp', 'kvbench/others/main.cpp', 'kvbench/others/redis.cpp',
-  'kvbench/others/socket.cpp', 'kvbench/histogram.cpp', 'kvbench/keys.cpp', 'kvbench/rate_timer.cpp', 'kvbench/process_cpu.cpp',
-  'kvbench/mix.cpp', 'kvbench/ranges.cpp', 'kvbench/stretches.cpp', 'common/common_flags.cpp', 'common/plain_help.cpp',
+  'otherbench/etcd.cpp', 'otherbench/keys.cpp', 'otherbench/load.cpp', 'otherbench/main.cpp', 'otherbench/redis.cpp',
+  'otherbench/socket.cpp',
+  command_line_sources, load_sources,
   implicit_include_directories: false,
   dependencies: [tools_include, client, cli11, fmt, nlohmann_json])
 

@@ -4,9 +4,9 @@
 
 #include <CLI/CLI.hpp>
 
+#include "common/load/plan.hpp"
 #include "kvbench/floor.hpp"
 #include "kvbench/forget.hpp"
-#include "kvbench/plan.hpp"
 
 namespace starling::bench {
 

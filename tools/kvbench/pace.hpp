@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "base/time.hpp"
-#include "kvbench/plan.hpp"
+#include "common/load/plan.hpp"
 
 namespace starling::bench {
 

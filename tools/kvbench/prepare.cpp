@@ -1,7 +1,7 @@
 #include "kvbench/prepare.hpp"
 
-#include "kvbench/keys.hpp"
-#include "kvbench/ranges.hpp"
+#include "common/load/keys.hpp"
+#include "common/load/ranges.hpp"
 #include "starling/atomic.hpp"
 
 namespace starling::bench {

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "common/load/plan.hpp"
 #include "kvbench/ledger.hpp"
-#include "kvbench/plan.hpp"
 #include "starling/client.hpp"
 
 namespace starling::bench {

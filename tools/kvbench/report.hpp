@@ -2,9 +2,9 @@
 
 #include <optional>
 
+#include "common/load/plan.hpp"
+#include "common/load/tally.hpp"
 #include "kvbench/floor.hpp"
-#include "kvbench/plan.hpp"
-#include "kvbench/tally.hpp"
 
 namespace starling::bench {
 

@@ -5,8 +5,8 @@
 #include "client/answer.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
+#include "common/load/process_cpu.hpp"
 #include "format/item.hpp"
-#include "kvbench/process_cpu.hpp"
 
 namespace starling::bench {
 namespace {

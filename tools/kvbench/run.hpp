@@ -6,15 +6,15 @@
 
 #include "client/loop.hpp"
 #include "common/interrupt.hpp"
+#include "common/load/mix.hpp"
+#include "common/load/plan.hpp"
+#include "common/load/ranges.hpp"
+#include "common/load/rate_timer.hpp"
+#include "common/load/stretches.hpp"
+#include "common/load/tally.hpp"
 #include "kvbench/lanes.hpp"
 #include "kvbench/ledger.hpp"
-#include "kvbench/mix.hpp"
 #include "kvbench/pace.hpp"
-#include "kvbench/plan.hpp"
-#include "kvbench/ranges.hpp"
-#include "kvbench/rate_timer.hpp"
-#include "kvbench/stretches.hpp"
-#include "kvbench/tally.hpp"
 
 namespace starling::bench {
 

@@ -1,5 +1,5 @@
-#include "kvcli/output.hpp"
-#include "kvcli/parsing/grammar.hpp"
+#include "kvcli/grammar.hpp"
+#include "kvcli/output/output.hpp"
 #include "kvcli/parsing/run_line.hpp"
 
 int main(int argc, char** argv) {

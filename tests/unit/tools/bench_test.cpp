@@ -7,14 +7,14 @@
 #include <set>
 #include <vector>
 
-#include "kvbench/histogram.hpp"
-#include "kvbench/keys.hpp"
+#include "common/load/histogram.hpp"
+#include "common/load/keys.hpp"
+#include "common/load/mix.hpp"
+#include "common/load/ranges.hpp"
+#include "common/load/rate_timer.hpp"
 #include "kvbench/lane_choice.hpp"
 #include "kvbench/ledger.hpp"
-#include "kvbench/mix.hpp"
 #include "kvbench/pace.hpp"
-#include "kvbench/ranges.hpp"
-#include "kvbench/rate_timer.hpp"
 
 namespace starling::bench {
 namespace {

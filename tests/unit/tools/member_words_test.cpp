@@ -1,4 +1,4 @@
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/output/member_words.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,9 +2,9 @@
 
 #include <array>
 
-#include "kvbench/others/etcd.hpp"
-#include "kvbench/others/keys.hpp"
-#include "kvbench/others/redis.hpp"
+#include "otherbench/etcd.hpp"
+#include "otherbench/keys.hpp"
+#include "otherbench/redis.hpp"
 
 namespace starling::otherbench {
 namespace {

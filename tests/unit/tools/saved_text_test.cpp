@@ -1,4 +1,4 @@
-#include "kvcli/text/pair_reader.hpp"
+#include "kvcli/data/pair_reader.hpp"
 
 #include <doctest/doctest.h>
 

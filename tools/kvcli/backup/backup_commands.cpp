@@ -4,10 +4,10 @@
 #include "backup/export_file.hpp"
 #include "backup/saved_users.hpp"
 #include "base/words.hpp"
+#include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/backup/key_flags.hpp"
-#include "kvcli/backup/restore_command.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 
 namespace starling::cli {
 namespace {

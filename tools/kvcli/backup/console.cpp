@@ -6,8 +6,8 @@
 #include <set>
 
 #include "base/words.hpp"
-#include "kvcli/cluster/each_member.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/session/each_member.hpp"
 #include "starling/buckets.hpp"
 
 namespace starling::cli {

@@ -4,8 +4,8 @@
 
 #include "backup/environment.hpp"
 #include "common/interrupt.hpp"
+#include "kvcli/output/progress.hpp"
 #include "kvcli/parsing/grammar_builder.hpp"
-#include "kvcli/progress.hpp"
 
 /// Connects the jobs of the backup module to the command line.
 namespace starling::cli {

@@ -5,9 +5,10 @@
 
 #include "backup/export.hpp"
 #include "backup/import.hpp"
+#include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/backup/key_flags.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 
 namespace starling::cli {
 namespace {

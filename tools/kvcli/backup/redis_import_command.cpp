@@ -3,8 +3,9 @@
 #include <cstdlib>
 
 #include "backup/redis_import.hpp"
+#include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 
 namespace starling::cli {
 namespace {

@@ -1,13 +1,12 @@
-#include "kvcli/backup/restore_command.hpp"
-
 #include <fmt/format.h>
 
 #include "backup/backup.hpp"
 #include "backup/saved_users.hpp"
-#include "kvcli/agreement.hpp"
+#include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/backup/key_flags.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/agreement.hpp"
+#include "kvcli/output/output.hpp"
 
 namespace starling::cli {
 namespace {

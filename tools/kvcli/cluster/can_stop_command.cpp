@@ -1,8 +1,7 @@
-#include <thread>
-
-#include "kvcli/cluster/json_of.hpp"
+#include "kvcli/cluster/commands.hpp"
 #include "kvcli/cluster/peer_names.hpp"
-#include "kvcli/commands.hpp"
+#include "kvcli/cluster/poll.hpp"
+#include "kvcli/output/json_of.hpp"
 
 namespace starling::cli {
 
@@ -25,13 +24,12 @@ ExitCode can_stop(Session& session, api::Client& client, const CanStopArguments&
     return report_usage("can-stop goes by the default levels of the nodes and buckets: omit -r and -w");
   const auto nodes = numeric_peers(session, arguments.nodes);
   if (!nodes) return report(nodes.error());
-  auto verdict = client.can_stop(*nodes, arguments.allow_outage);
-  for (std::string last; arguments.wait; verdict = client.can_stop(*nodes, arguments.allow_outage)) {
-    const auto reason = reason_to_wait(verdict);
-    if (!reason) break;
-    if (std::exchange(last, *reason) != *reason) say("Waits: " + *reason);
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-  }
+  const auto judge = [&](const api::Result<api::StopVerdict>& answer) -> std::optional<PollAgain> {
+    const auto reason = reason_to_wait(answer);
+    if (!arguments.wait || !reason) return std::nullopt;
+    return PollAgain{std::chrono::seconds(1), "Waits: " + *reason};
+  };
+  const auto verdict = poll_until([&] { return client.can_stop(*nodes, arguments.allow_outage); }, judge);
   if (!verdict) return report(verdict.error());
 
   if (session.settings.format == Format::json)

@@ -7,16 +7,16 @@
 #include <iostream>
 #include <iterator>
 #include <sstream>
-#include <thread>
 #include <utility>
 
-#include "kvcli/agreement.hpp"
 #include "kvcli/cluster/change_words.hpp"
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/cluster/commands.hpp"
 #include "kvcli/cluster/peer_names.hpp"
+#include "kvcli/cluster/poll.hpp"
 #include "kvcli/cluster/watch.hpp"
-#include "kvcli/commands.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/agreement.hpp"
+#include "kvcli/output/member_words.hpp"
+#include "kvcli/output/output.hpp"
 
 /// cluster plan, join, leave, remove, replace, recover, abort: who is a member, and who owns what.
 namespace starling::cli {
@@ -146,14 +146,11 @@ api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments&
   const auto waits = [&] {
     return arguments.wait || (std::chrono::steady_clock::now() < deadline && only_cleanup_remains(client));
   };
-  api::Result<api::ChangeReport> begun = client.change(arguments.change);
-  std::string why;
-  while (!begun && begun.error().code == api::ErrorCode::not_ready && waits()) {
-    if (std::exchange(why, begun.error().message) != begun.error().message) say("Waits: " + begun.error().message);
-    std::this_thread::sleep_for(500ms);  // A node that is just starting says so at once.
-    begun = client.change(arguments.change);
-  }
-  return begun;
+  const auto judge = [&](const api::Result<api::ChangeReport>& begun) -> std::optional<PollAgain> {
+    if (begun || begun.error().code != api::ErrorCode::not_ready || !waits()) return std::nullopt;
+    return PollAgain{500ms, "Waits: " + begun.error().message};  // A node that is just starting says so at once.
+  };
+  return poll_until([&] { return client.change(arguments.change); }, judge);
 }
 
 void tell_begun(const Session& session, const Change& change, const api::ChangeReport& begun) {

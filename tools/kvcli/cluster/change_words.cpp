@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "base/words.hpp"
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/output/member_words.hpp"
 
 namespace starling::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 #include "starling/types.hpp"
 
 /// Changes of the ring, as tables and words for people.

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "kvcli/session.hpp"
+#include "kvcli/session/session.hpp"
 
 namespace starling::cli {
 

@@ -6,10 +6,10 @@
 #include "client/cluster_view.hpp"
 #include "kvcli/cluster/change_words.hpp"
 #include "kvcli/cluster/client_addresses.hpp"
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/cluster/commands.hpp"
 #include "kvcli/cluster/peer_names.hpp"
-#include "kvcli/commands.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/member_words.hpp"
+#include "kvcli/output/output.hpp"
 
 /// ring, cluster init: who owns what.
 namespace starling::cli {

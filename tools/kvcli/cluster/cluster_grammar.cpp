@@ -1,6 +1,6 @@
 #include <array>
 
-#include "kvcli/commands.hpp"
+#include "kvcli/cluster/commands.hpp"
 #include "kvcli/parsing/grammar_builder.hpp"
 
 /// How the commands that look at a cluster, found one and change its members are written.

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "kvcli/session.hpp"
+#include "kvcli/session/session.hpp"
 #include "starling/client.hpp"
 
 namespace starling::cli {

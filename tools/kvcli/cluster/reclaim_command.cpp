@@ -6,8 +6,8 @@
 #include <thread>
 
 #include "base/time.hpp"
-#include "kvcli/cluster/json_of.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/json_of.hpp"
+#include "kvcli/output/output.hpp"
 
 namespace starling::cli {
 namespace {

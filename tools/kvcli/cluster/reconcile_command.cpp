@@ -1,9 +1,9 @@
 #include <map>
-#include <thread>
 
-#include "kvcli/cluster/json_of.hpp"
+#include "kvcli/cluster/commands.hpp"
 #include "kvcli/cluster/peer_names.hpp"
-#include "kvcli/commands.hpp"
+#include "kvcli/cluster/poll.hpp"
+#include "kvcli/output/json_of.hpp"
 
 namespace starling::cli {
 namespace {
@@ -63,11 +63,12 @@ bool ends_waiting(const StepResult& result) {
 
 ExitCode reconcile(Session& session, api::Client&, const ReconcileArguments& arguments) {
   Reconciler reconciler(session, arguments);
-  StepResult result = reconciler.step();
-  for (std::string last; arguments.watch || (arguments.wait && !ends_waiting(result)); result = reconciler.step()) {
-    if (const std::string text = step_text(result); std::exchange(last, text) != text) say(text);
-    std::this_thread::sleep_for(std::chrono::milliseconds(ends_waiting(result) ? 5000 : 700));
-  }
+  const auto judge = [&](const StepResult& step) -> std::optional<PollAgain> {
+    const bool waits = arguments.watch || (arguments.wait && !ends_waiting(step));
+    if (!waits) return std::nullopt;
+    return PollAgain{std::chrono::milliseconds(ends_waiting(step) ? 5000 : 700), step_text(step)};
+  };
+  const StepResult result = poll_until([&] { return reconciler.step(); }, judge);
   if (!result) {
     say(step_text(result));
     return exit_code_of(result.error());

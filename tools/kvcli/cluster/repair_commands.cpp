@@ -5,9 +5,10 @@
 #include <thread>
 
 #include "base/words.hpp"
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/cluster/commands.hpp"
+#include "kvcli/output/member_words.hpp"
+#include "kvcli/output/progress.hpp"
 #include "kvcli/parsing/grammar_builder.hpp"
-#include "kvcli/progress.hpp"
 
 /// repair status, repair now: how far the replicas are known to hold the same.
 namespace starling::cli {

@@ -6,11 +6,11 @@
 
 #include "base/words.hpp"
 #include "kvcli/cluster/change_words.hpp"
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/cluster/commands.hpp"
 #include "kvcli/cluster/reclaim_command.hpp"
-#include "kvcli/commands.hpp"
 #include "kvcli/data/upload_commands.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/member_words.hpp"
+#include "kvcli/output/output.hpp"
 #include "kvcli/security/security_status.hpp"
 
 /// status: the cluster as one of its nodes sees it, on one screen.

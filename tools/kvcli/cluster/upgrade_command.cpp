@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <cstring>
 
-#include "kvcli/agreement.hpp"
-#include "kvcli/commands.hpp"
+#include "kvcli/cluster/commands.hpp"
+#include "kvcli/output/agreement.hpp"
 #include "kvcli/security/policy_report.hpp"
 
 namespace starling::cli {

@@ -6,9 +6,9 @@
 
 #include "base/words.hpp"
 #include "kvcli/cluster/change_words.hpp"
-#include "kvcli/cluster/each_member.hpp"
-#include "kvcli/cluster/member_words.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/member_words.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/session/each_member.hpp"
 
 namespace starling::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/interrupt.hpp"
-#include "kvcli/progress.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/progress.hpp"
+#include "kvcli/session/session.hpp"
 #include "starling/client.hpp"
 
 namespace starling::cli {

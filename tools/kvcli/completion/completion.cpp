@@ -5,13 +5,11 @@
 #include "base/printable.hpp"
 #include "kvcli/completion/completion_scripts.hpp"
 #include "kvcli/completion/known_names.hpp"
-#include "kvcli/completion/position.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/parsing/position.hpp"
 
 namespace starling::cli {
 namespace {
-
-bool is_shown(const CLI::App* command) { return !command->get_group().empty(); }
 
 void add_flags(Candidates& found, const CLI::App* command) {
   for (; command != nullptr; command = command->get_parent()) {
@@ -62,12 +60,6 @@ void add_values(Candidates& found, const Place& place, Session& session, const s
 }
 
 }  // namespace
-
-std::vector<std::string> command_names(const CLI::App& grammar) {
-  std::vector<std::string> names;
-  for (const CLI::App* command : grammar.get_subcommands(is_shown)) names.push_back(command->get_name());
-  return names;
-}
 
 Candidates candidates(CLI::App& grammar, Session& session, std::vector<std::string> words) {
   if (words.size() > 1 && words.front() == "help") words.erase(words.begin());

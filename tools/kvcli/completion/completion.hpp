@@ -5,13 +5,10 @@
 
 #include <CLI/CLI.hpp>
 
-#include "kvcli/exit_code.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/exit_code.hpp"
+#include "kvcli/session/session.hpp"
 
 namespace starling::cli {
-
-/// The commands of a grammar.
-std::vector<std::string> command_names(const CLI::App& grammar);
 
 /// One way in which a line can go on.
 struct Candidate {

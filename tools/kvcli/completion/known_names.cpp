@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/output/member_words.hpp"
 #include "kvcli/security/grant_words.hpp"
+#include "kvcli/session/pages.hpp"
 #include "starling/atomic.hpp"
 #include "starling/buckets.hpp"
 #include "starling/collection.hpp"
@@ -41,13 +42,12 @@ std::vector<Candidate> scanned_keys(Session& session, const std::string& begun) 
   std::vector<Candidate> found;
   const auto end = Clock::now() + wait_max;
   api::ScanOptions options{.bucket = session.settings.bucket, .prefix = begun, .keys_only = true, .timeout = wait_max};
-  do {
-    const auto page = space.scan(options);
+  for (const auto& page : Pages(options, [&](const auto& next) { return space.scan(next); })) {
     if (!page) break;
     for (const auto& item : page->items)
       if (found.size() < offered_max) found.push_back({item.key, ""});
-    options.cursor = page->cursor;
-  } while (!options.cursor.empty() && found.size() < offered_max && Clock::now() < end);
+    if (found.size() >= offered_max || Clock::now() >= end) break;
+  }
   std::ranges::sort(found, {}, &Candidate::word);
   return found;
 }

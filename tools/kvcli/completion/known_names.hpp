@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "kvcli/completion/completion.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/session/session.hpp"
 
 /// Completion candidates fetched from the cluster. Empty if no node answers quickly.
 namespace starling::cli {

@@ -7,13 +7,13 @@
 #include <ranges>
 #include <unordered_set>
 
+#include "kvcli/data/commands.hpp"
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/key_scope.hpp"
 #include "kvcli/data/large_values.hpp"
 #include "kvcli/data/other_kind.hpp"
-#include "kvcli/output.hpp"
-#include "kvcli/parsing/grammar_builder.hpp"
-#include "kvcli/text/pair_reader.hpp"
+#include "kvcli/data/pair_reader.hpp"
+#include "kvcli/output/output.hpp"
 
 /// mget and mput: many keys, each with an outcome of its own.
 namespace starling::cli {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/words.hpp"
+#include "kvcli/data/commands.hpp"
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/prefix_commands.hpp"
-#include "kvcli/parsing/grammar_builder.hpp"
 #include "kvcli/security/policy_report.hpp"
 #include "starling/buckets.hpp"
 

@@ -5,7 +5,8 @@
 
 #include "base/base64.hpp"
 #include "base/words.hpp"
-#include "kvcli/atomic/commands.hpp"
+#include "kvcli/data/atomic_commands.hpp"
+#include "kvcli/data/commands.hpp"
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/key_scope.hpp"
 #include "kvcli/data/large_values.hpp"
@@ -13,7 +14,7 @@
 #include "kvcli/data/other_kind.hpp"
 #include "kvcli/data/prefix_commands.hpp"
 #include "kvcli/data/trace_format.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 
 /// get, put, delete, exists, list: one key, or a walk over all.
 namespace starling::cli {

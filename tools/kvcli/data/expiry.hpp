@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 
 /// Shows times to live. Zero means never.
 namespace starling::cli {

@@ -12,12 +12,14 @@
 #include "base/base64.hpp"
 #include "client/item_poll.hpp"
 #include "client/waiting.hpp"
-#include "kvcli/agreement.hpp"
+#include "kvcli/data/commands.hpp"
 #include "kvcli/data/key_scope.hpp"
 #include "kvcli/data/listing.hpp"
 #include "kvcli/data/prefix_commands.hpp"
-#include "kvcli/output.hpp"
-#include "kvcli/progress.hpp"
+#include "kvcli/output/agreement.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/output/progress.hpp"
+#include "kvcli/session/pages.hpp"
 
 /// The commands of `item` on ranges. The others share their handlers with plain keys.
 namespace starling::cli {
@@ -72,12 +74,10 @@ ExitCode list_items(Session& session, api::Client& client, const ItemListArgumen
 ExitCode list_collection_names(const Settings& settings, api::Client& client) {
   std::set<std::string> names;
   api::ScanOptions options{.bucket = settings.bucket, .r = settings.r};
-  do {
-    const auto page = client.collections(options);
+  for (const auto& page : Pages(options, [&](const auto& next) { return client.collections(next); })) {
     if (!page) return report(page.error());
     for (const api::ScanItem& item : page->items) names.insert(item.key);
-    options.cursor = page->cursor;
-  } while (!options.cursor.empty());
+  }
   for (const std::string& name : names) {
     if (settings.format == Format::json)
       print_json({{"collection", json_bytes(name)}});

@@ -17,7 +17,7 @@
 #include "kvcli/data/download_file.hpp"
 #include "kvcli/data/transfer_progress.hpp"
 #include "kvcli/data/upload_checkpoint.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 #include "protocol/items.hpp"
 
 namespace starling::cli {

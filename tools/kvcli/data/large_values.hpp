@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "kvcli/exit_code.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/exit_code.hpp"
+#include "kvcli/session/session.hpp"
 
 /// Transfers values of any size between nodes and files, with a progress bar. An ExitCode means that the error is
 /// already printed.

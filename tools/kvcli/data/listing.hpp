@@ -1,6 +1,6 @@
 #pragma once
 
-#include "kvcli/commands.hpp"
+#include "kvcli/session/session.hpp"
 
 namespace starling::cli {
 

@@ -6,7 +6,8 @@
 #include <chrono>
 #include <cstdio>
 
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/session/pages.hpp"
 #include "starling/atomic.hpp"
 #include "starling/buckets.hpp"
 #include "starling/collection.hpp"
@@ -29,11 +30,9 @@ bool has_key_with_prefix(const Session& session, auto&& keys, const std::string&
   api::ScanOptions options{.bucket = session.settings.bucket, .prefix = prefix, .keys_only = true};
   options.limit = 1;
   options.timeout = lookup_timeout(session);
-  do {
-    const auto page = keys.scan(options);
+  for (const auto& page : Pages(options, [&](const auto& next) { return keys.scan(next); })) {
     if (!page || !page->items.empty()) return page.has_value();
-    options.cursor = page->cursor;
-  } while (!options.cursor.empty());
+  }
   return false;
 }
 

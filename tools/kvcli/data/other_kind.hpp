@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "kvcli/output.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/session/session.hpp"
 
 /// Plain keys, atomic keys and collections of one name are separate. These functions say on standard error that a kind
 /// which a command does not address exists, and return the keys or whether there is one. They are silent if the lookup

@@ -10,11 +10,12 @@
 
 #include "backup/environment.hpp"
 #include "common/interrupt.hpp"
-#include "kvcli/agreement.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/data/other_kind.hpp"
-#include "kvcli/output.hpp"
-#include "kvcli/progress.hpp"
+#include "kvcli/output/agreement.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/output/progress.hpp"
+#include "kvcli/session/pages.hpp"
 #include "starling/atomic.hpp"
 #include "starling/buckets.hpp"
 
@@ -107,15 +108,15 @@ class KeyWalk {
   void for_each_page(auto&& space, bool versions, const auto& visit) {
     api::ScanOptions options{
         .bucket = bucket_, .prefix = arguments_.prefix, .keys_only = true, .r = settings_.r, .versions = versions};
-    while (!stopped()) {
-      const auto page = next_page(space, options);
+    if (stopped()) return;
+    for (const auto& page :
+         Pages(options, [&](const api::ScanOptions& next) { return this->next_page(space, next); })) {
       if (!page) {
         error_ = page.error();
         return;
       }
       visit(page->items);
-      if (page->cursor.empty()) return;
-      options.cursor = page->cursor;
+      if (stopped()) return;
     }
   }
 

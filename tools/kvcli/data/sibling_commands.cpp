@@ -5,11 +5,11 @@
 #include <iterator>
 
 #include "base/base64.hpp"
+#include "kvcli/data/commands.hpp"
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/large_values.hpp"
 #include "kvcli/data/other_kind.hpp"
-#include "kvcli/output.hpp"
-#include "kvcli/parsing/grammar_builder.hpp"
+#include "kvcli/output/output.hpp"
 
 /// siblings and resolve: what concurrent writers left behind, and settling it.
 namespace starling::cli {

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/output/member_words.hpp"
 
 namespace starling::cli {
 

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 #include "starling/client.hpp"
 
 /// Formats request traces.

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "kvcli/progress.hpp"
+#include "kvcli/output/progress.hpp"
 
 namespace starling::cli {
 

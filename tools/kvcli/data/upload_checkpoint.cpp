@@ -9,7 +9,7 @@
 
 #include "backup/file.hpp"
 #include "base/hash.hpp"
-#include "kvcli/state_directory.hpp"
+#include "kvcli/session/state_directory.hpp"
 
 namespace starling::cli {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 #include "kvcli/parsing/grammar_builder.hpp"
 
 namespace starling::cli {

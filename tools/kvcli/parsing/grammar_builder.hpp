@@ -8,9 +8,8 @@
 
 #include "client/options.hpp"
 #include "common/common_flags.hpp"
-#include "kvcli/commands.hpp"
-#include "kvcli/exit_code.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/exit_code.hpp"
+#include "kvcli/session/session.hpp"
 
 namespace starling::cli {
 
@@ -47,6 +46,9 @@ struct Builder {
   }
 };
 
+/// In place of CLI11's own check, which hides the unknown word behind "a subcommand is required".
+void require_command(CLI::App& app);
+
 /// Adds a command that only groups others.
 CLI::App* add_group(CLI::App& parent, const std::string& name, const std::string& help);
 
@@ -70,33 +72,5 @@ void add_method_flags(CLI::App* command, const protocol::Method& method, Options
       if (other != nullptr && flag_of(command, *option) && flag_of(command, *other))
         flag_of(command, *option)->excludes(flag_of(command, *other));
 }
-
-void add_list_flags(CLI::App* command, ListArguments& arguments);
-/// Adds --blind to a command that has --replace.
-CLI::Option* add_blind_flag(CLI::App* command, WriteMode& mode);
-
-/// get, exists, put, delete, touch and list.
-void add_key_commands(const Builder& build);
-/// siblings and resolve.
-void add_sibling_commands(const Builder& build);
-/// mget and mput.
-void add_batch_commands(const Builder& build);
-/// lock, and the commands of `atomic`.
-void add_atomic_commands(const Builder& build);
-/// The commands of `item`.
-void add_item_commands(const Builder& build);
-/// The commands of `bucket`.
-void add_bucket_commands(const Builder& build);
-/// status, ring, and the commands of `cluster`.
-void add_cluster_commands(const Builder& build);
-/// The commands of `repair`.
-void add_repair_commands(const Builder& build);
-/// The commands of `security` and `user`.
-void add_security_commands(const Builder& build);
-/// export and import.
-void add_export_commands(const Builder& build);
-void add_redis_import_command(const Builder& build);
-/// backup and restore.
-void add_backup_commands(const Builder& build);
 
 }  // namespace starling::cli

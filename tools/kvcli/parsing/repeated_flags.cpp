@@ -7,7 +7,7 @@
 #include <map>
 
 #include "base/host_port.hpp"
-#include "kvcli/completion/position.hpp"
+#include "kvcli/parsing/position.hpp"
 
 namespace starling::cli {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 #include "kvcli/parsing/as_typed.hpp"
 
 namespace starling::cli {

@@ -5,7 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "kvcli/exit_code.hpp"
+#include "kvcli/output/exit_code.hpp"
 
 namespace starling::cli {
 

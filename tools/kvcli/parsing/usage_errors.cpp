@@ -5,9 +5,8 @@
 
 #include <vector>
 
-#include "kvcli/completion/completion.hpp"
-#include "kvcli/completion/position.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/parsing/position.hpp"
 #include "kvcli/parsing/suggestions.hpp"
 #include "security/secret.hpp"
 

@@ -10,7 +10,7 @@
 #include <map>
 
 #include "base/host_port.hpp"
-#include "kvcli/output.hpp"
+#include "kvcli/output/output.hpp"
 #include "security/tls.hpp"
 
 namespace starling::cli {

@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "kvcli/session.hpp"
+#include "kvcli/session/session.hpp"
 
 namespace starling::cli {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "kvcli/exit_code.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/exit_code.hpp"
+#include "kvcli/session/session.hpp"
 #include "starling/users.hpp"
 
 /// The commands under `security` and `user`.
@@ -49,5 +49,10 @@ ExitCode rotate_token(Session& session, const UserArguments& arguments);
 
 /// Returns the user as the session's node knows it, or `not_found`.
 api::Result<api::User> find_user(api::Client& client, const std::string& name);
+
+struct Builder;
+
+/// The commands of `security` and `user`.
+void add_security_commands(const Builder& build);
 
 }  // namespace starling::cli

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "backup/environment.hpp"
-#include "kvcli/exit_code.hpp"
-#include "kvcli/output.hpp"
-#include "kvcli/session.hpp"
+#include "kvcli/output/exit_code.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/session/session.hpp"
 
 /// Prints the outcomes of the commands about users, keys and the upgrade.
 namespace starling::cli {

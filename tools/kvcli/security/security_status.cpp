@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <map>
 
-#include "kvcli/cluster/member_words.hpp"
+#include "kvcli/output/member_words.hpp"
 
 namespace starling::cli {
 namespace {

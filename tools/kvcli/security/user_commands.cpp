@@ -4,7 +4,7 @@
 #include <unistd.h>
 #include <algorithm>
 
-#include "kvcli/agreement.hpp"
+#include "kvcli/output/agreement.hpp"
 #include "kvcli/security/commands.hpp"
 #include "kvcli/security/grant_words.hpp"
 #include "kvcli/security/policy_report.hpp"

@@ -11,8 +11,8 @@
 #include <memory>
 #include <string_view>
 
-#include "kvcli/output.hpp"
-#include "kvcli/state_directory.hpp"
+#include "kvcli/output/output.hpp"
+#include "kvcli/session/state_directory.hpp"
 
 namespace starling::cli {
 namespace {

@@ -14,8 +14,7 @@
 #include "base/printable.hpp"
 #include "base/utf8.hpp"
 #include "kvcli/completion/completion.hpp"
-#include "kvcli/output.hpp"
-#include "kvcli/parsing/grammar.hpp"
+#include "kvcli/output/output.hpp"
 #include "kvcli/parsing/run_line.hpp"
 #include "kvcli/shell/prompt.hpp"
 #include "kvcli/shell/shell_words.hpp"
@@ -26,19 +25,19 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-ExitCode run_words(Session& session, Words words) {
+ExitCode run_words(Session& session, MakeGrammar grammar, Words words) {
   ExitCode exit_code = ExitCode::ok;
-  run_line(*shell_grammar(session, exit_code), exit_code, std::move(words));
+  run_line(*grammar(session, exit_code), exit_code, std::move(words));
   return exit_code;
 }
 
 /// In a process of its own, so that ctrl-C ends the command and not the shell, which ignores it.
-ExitCode run_words_apart(Session& session, Words words) {
+ExitCode run_words_apart(Session& session, MakeGrammar grammar, Words words) {
   const pid_t child = fork();
-  if (child < 0) return run_words(session, std::move(words));
+  if (child < 0) return run_words(session, grammar, std::move(words));
   if (child == 0) {
     std::signal(SIGINT, SIG_DFL);
-    _exit(static_cast<int>(run_words(session, std::move(words))));
+    _exit(static_cast<int>(run_words(session, grammar, std::move(words))));
   }
   int status = 0;
   while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
@@ -49,12 +48,12 @@ ExitCode run_words_apart(Session& session, Words words) {
 }
 
 /// With a client of its own, which is gone when the next command begins.
-Words complete(const Settings& settings, const Words& words) {
+Words complete(const Settings& settings, MakeGrammar grammar, const Words& words) {
   Session session;
   session.settings = settings;
   ExitCode ignored{};
   Words matches;
-  for (const Candidate& each : candidates(*shell_grammar(session, ignored), session, words).words)
+  for (const Candidate& each : candidates(*grammar(session, ignored), session, words).words)
     matches.push_back(each.word);
   if (words.size() == 1)
     for (const char* own : {"help", "exit"})
@@ -65,11 +64,11 @@ Words complete(const Settings& settings, const Words& words) {
 /// Lines from standard input, at a prompt if that is a terminal.
 class Lines {
  public:
-  explicit Lines(const Settings& settings) {
+  Lines(const Settings& settings, MakeGrammar grammar) {
     if (isatty(STDIN_FILENO) != 1) return;
     std::signal(SIGINT, SIG_IGN);
     say("Starling's shell. 'help' lists the commands, tab completes them, ctrl-D leaves.");
-    prompt_.emplace([&settings](const Words& words) { return complete(settings, words); });
+    prompt_.emplace([&settings, grammar](const Words& words) { return complete(settings, grammar, words); });
   }
 
   bool prompted() const { return prompt_.has_value(); }
@@ -107,8 +106,8 @@ void add_use_command(const Builder& build) {
   use->add_option("bucket", *bucket, "The bucket; '' is the default bucket")->required();
 }
 
-ExitCode run_shell(Session& session) {
-  Lines lines(session.settings);
+ExitCode run_shell(Session& session, MakeGrammar grammar) {
+  Lines lines(session.settings, grammar);
   ExitCode last_failed = ExitCode::ok;
   while (std::optional<std::string> line = lines.next(session.settings.bucket)) {
     if (lines.number() == 1) {
@@ -125,7 +124,7 @@ ExitCode run_shell(Session& session) {
     std::istringstream(words ? words->front() : *line) >> command;
     // A child process could not change this one's bucket.
     const auto run = lines.prompted() && command != "use" ? run_words_apart : run_words;
-    const ExitCode code = words ? run(session, *std::move(words)) : report_usage(words.error());
+    const ExitCode code = words ? run(session, grammar, *std::move(words)) : report_usage(words.error());
     if (code == ExitCode::ok) continue;
     if (command == "use" && !lines.prompted())
       return report_usage(fmt::format("stopped at line {}: the rest would run in the wrong bucket", lines.number()));
