@@ -32,7 +32,7 @@ NAMES_CLASH = {
     "Filler": ["src/ring/lineage.cpp"],
     "mixing_seed": ["src/ring/plan.cpp"],
     "nodes_max": ["src/repair/descent.cpp"],
-    "name_of": ["src/gateway/describe.cpp", "tools/kvcli/cluster_commands.cpp", "tools/kvcli/repair_commands.cpp"],
+    "name_of": ["src/gateway/describe.cpp", "tools/cli/cluster_commands.cpp", "tools/cli/repair_commands.cpp"],
     "quoted": ["src/gateway/arguments.hpp", "src/gateway/arguments.cpp", "src/gateway/call.cpp"],
 }
 SKIPPED = 77  # the exit code by which Meson knows a test that cannot run here
