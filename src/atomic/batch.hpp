@@ -5,7 +5,7 @@
 #include "atomic/operations.hpp"
 #include "atomic/round.hpp"
 #include "port/peers.hpp"
-#include "redis/script_budget.hpp"
+#include "redis/lua/script_budget.hpp"
 
 /// Applies the operations of one round to a register, each at most once. Nothing here sends or stores.
 namespace starling::atomic {

@@ -2,8 +2,8 @@
 
 #include <chrono>
 
+#include "atomic/retention.hpp"
 #include "base/planted.hpp"
-#include "format/receipts.hpp"
 
 namespace starling::atomic {
 

@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
+#include "atomic/retention.hpp"
 #include "base/compression.hpp"
 #include "base/error.hpp"
 #include "causal/object.hpp"
-#include "format/receipts.hpp"
 #include "wire/atomic_messages.hpp"
 
 namespace starling::atomic {

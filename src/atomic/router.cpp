@@ -8,7 +8,7 @@
 #include "atomic/operations.hpp"
 #include "flow/control.hpp"
 #include "flow/work.hpp"
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
 
 namespace starling::atomic {
 

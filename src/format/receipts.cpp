@@ -3,32 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-namespace starling::atomic {
+namespace starling::format {
 
 namespace {
 
 constexpr std::uint8_t receipts_format = 1;
 constexpr std::uint64_t script_time_session = 1;
-constexpr std::size_t sessions_max = 4096;
-constexpr std::size_t other_ids_max = 1024;
 constexpr std::size_t receipt_bytes_min = 12;
 constexpr std::size_t receipt_bytes_usual = 48;
-
-void trim_list(Receipts::List& list, std::size_t size_max, std::uint64_t window_ms, std::uint64_t now_ms) {
-  auto& entries = list.entries;
-  const auto is_old = [&](const Receipt& receipt) { return receipt.applied_ms + window_ms < now_ms; };
-  const auto old = static_cast<std::size_t>(std::ranges::count_if(entries, is_old));
-  const std::size_t kept = std::clamp(entries.size() - old, receipts_kept, size_max);
-  if (entries.size() <= kept) return;
-  if (!std::ranges::is_sorted(entries, {}, &Receipt::applied_ms))
-    std::ranges::stable_sort(entries, {}, &Receipt::applied_ms);
-  const auto first_kept = entries.end() - static_cast<std::ptrdiff_t>(kept);
-  const std::uint64_t last_forgotten = std::prev(first_kept)->applied_ms;
-  list.forgotten_ms = std::max(list.forgotten_ms, last_forgotten);
-  for (Receipt& receipt : entries)
-    if (receipt.fingerprint == marker_id) receipt.sequence = std::max(receipt.sequence, last_forgotten);
-  entries.erase(entries.begin(), first_kept);
-}
 
 }  // namespace
 
@@ -78,25 +60,6 @@ void Receipts::merge(Receipts saved) {
   }
 }
 
-std::uint64_t corrected(std::uint64_t date_ms, const ClusterTime& time, std::uint64_t set_back_ms) {
-  const std::uint64_t now_ms = time.latest->unix_ms;
-  return date_ms <= now_ms ? date_ms : std::min(date_ms - std::min(date_ms, set_back_ms), now_ms);
-}
-
-void Receipts::date(const ClusterTime& time, std::uint64_t set_back_ms) {
-  if (!time.latest) return;
-  since_ms = corrected(since_ms, time, set_back_ms);
-  for (List* list : {&sessions, &others}) {
-    list->forgotten_ms = corrected(list->forgotten_ms, time, set_back_ms);
-    for (Receipt& receipt : list->entries) receipt.applied_ms = std::min(receipt.applied_ms, time.latest->unix_ms);
-  }
-}
-
-void Receipts::trim(std::uint64_t now_ms) {
-  trim_list(sessions, sessions_max, retry_window_ms, now_ms);
-  trim_list(others, other_ids_max, request_id_window_ms, now_ms);
-}
-
 Bytes encode(const Receipts& receipts) {
   ByteWriter out(receipt_bytes_usual * (1 + receipts.sessions.entries.size() + receipts.others.entries.size()));
   out.byte(receipts_format);
@@ -123,7 +86,7 @@ Receipts read_receipts(ByteReader& in) {
   for (Receipts::List* list : {&receipts.sessions, &receipts.others}) {
     list->forgotten_ms = in.varint();
     const std::size_t count = in.count(receipt_bytes_min);
-    in.require(count <= 2 * sessions_max);
+    in.require(count <= 2 * receipt_sessions_max);
     if (count > 0 && !in.failed()) list->entries.reserve(count + 1);
     while (list->entries.size() < count && !in.failed())
       list->entries.push_back({in.fixed64(), in.varint(), Bytes(in.sized_bytes()),
@@ -138,4 +101,4 @@ std::optional<Receipts> decode_receipts(BytesView bytes) {
   return in.finished() ? std::optional(std::move(receipts)) : std::nullopt;
 }
 
-}  // namespace starling::atomic
+}  // namespace starling::format

@@ -8,7 +8,7 @@
 #include "atomic/register.hpp"
 #include "causal/visibility.hpp"
 #include "contract/store.hpp"
-#include "format/large/envelope.hpp"
+#include "format/large/content.hpp"
 #include "storage/bucket_index.hpp"
 #include "storage/row.hpp"
 #include "storage/sqlite/salvage_file.hpp"
@@ -40,7 +40,7 @@ Rows::value_type row_of(const ring::Key& key, std::vector<Sibling> siblings) {
 
 Sibling value(std::size_t bytes) { return {.value = Bytes(bytes, 'v')}; }
 Sibling manifest(std::uint64_t bytes, Bytes type = {}) {
-  return {.value = gateway::large::wrap({gateway::large::Manifest{{}, bytes, ring::chunk_bytes}, std::move(type)})};
+  return {.value = format::large::wrap({format::large::Manifest{{}, bytes, ring::chunk_bytes}, std::move(type)})};
 }
 Sibling proposal(std::uint64_t epoch, std::uint64_t round, std::optional<Bytes> content, std::size_t receipts = 1) {
   return atomic::to_sibling({.ballot = {Epoch{epoch}, round},
@@ -234,7 +234,7 @@ void check_sizes(Engine& engine, const Rows& model) {
     BucketSize& size = expected[key.bucket()];
     ++size.keys;
     size.bytes +=
-        key.bytes.size() + row.size() + (gateway::large::is_wrapped(sibling.value) ? model_manifest_bytes : 0);
+        key.bytes.size() + row.size() + (format::large::is_wrapped(sibling.value) ? model_manifest_bytes : 0);
   }
   REQUIRE(sizes_of(engine).size() == expected.size());
   for (const BucketSize& size : sizes_of(engine)) {
