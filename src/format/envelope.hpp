@@ -6,8 +6,8 @@
 #include "base/bytes.hpp"
 
 /// The stored form of a value that is large or has a content type: the magic, the MessagePack array
-/// [type, manifest or nil], and then the bytes of a plain value. The gateway gives it meaning
-/// (format/large/envelope.hpp). It is declared below the storage module, which adds up the sizes in manifests.
+/// [type, manifest or nil], and then the bytes of a plain value. These views copy nothing, so storage can
+/// afford them for every row. format/large/content.hpp has the owning types.
 namespace starling::format {
 
 /// Random once, and the same for ever.

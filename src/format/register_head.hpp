@@ -9,7 +9,7 @@
 #include "base/value_type.hpp"
 
 /// The stored form of an atomic key's proposal (atomic/register.hpp): a head, and then any value with its length.
-/// It is declared below the storage module, which reads heads to count and list keys.
+/// Storage reads only the head, to count and list keys.
 namespace starling::format {
 
 inline constexpr std::uint8_t retiring_register_format = 1;

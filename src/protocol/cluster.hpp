@@ -107,7 +107,7 @@ inline constexpr Method cluster_methods[]{
    .target = Target::node, .help = "Take one step towards a cluster of exactly these nodes", .parameters = {&nodes},
    .options = {&may_init, &keep_surplus, &installation, &dry_run, &timeout_ms},
    .result = "{state, message, changed, member, handed_over}", .routes = {json_post("/v1/cluster/reconcile")},
-   .strict = true},
+   .strict = true, .polled = true},
   {.name = "cluster.can_stop", .since = "0.5.0", .permission = Permission::monitor, .effect = Effect::reads,
    .target = Target::cluster, .help = "Tell whether every key keeps its quorum without these nodes",
    .parameters = {&nodes}, .options = {&allow_outage, &timeout_ms}, .result = "{safe, reason, warnings?}",

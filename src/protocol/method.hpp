@@ -67,6 +67,7 @@ struct Method {
   bool strict{};                 ///< refuses unknown options, which the methods of the first releases ignore
   bool rpc = true;               ///< callable by name over MessagePack-RPC
   bool manages_users{};          ///< needs a login over TLS, whatever the security mode
+  bool polled{};                 ///< called all the time, so the audit log has only its changes and failures
 
   constexpr bool writes() const { return effect != Effect::reads; }
   constexpr bool accesses_data() const {

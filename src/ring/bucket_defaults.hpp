@@ -24,7 +24,7 @@ struct BucketDefaults {
   QuorumLevel w{};
   bool compress = true;
   bool atomic_items{};  ///< each item of its collections is a register
-  /// Unless 0, the id of a change of that setting (gateway/item_kind.hpp). Items cannot be written until it ends.
+  /// Unless 0, the id of a change of that setting (gateway/tasks/item_kind.hpp). Items cannot be written until it ends.
   std::uint64_t kind_change{};
   friend bool operator==(const BucketDefaults&, const BucketDefaults&) = default;
 };

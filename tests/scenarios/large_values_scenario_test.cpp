@@ -7,11 +7,12 @@
 #include "format/reserved_bucket.hpp"
 #include "gateway/channel.hpp"
 #include "port/every_bucket.hpp"
-#include "sim/file_clients.hpp"
+#include "sim/workloads/file_clients.hpp"
 
 /// Large values while nodes are killed and the ring changes.
 using namespace starling;
 using namespace starling::sim;
+using namespace starling::format::large;
 using namespace starling::gateway::large;
 
 namespace {

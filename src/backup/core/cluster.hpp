@@ -5,12 +5,12 @@
 #include "base/bytes.hpp"
 #include "base/time.hpp"
 #include "format/backup_formats.hpp"
-#include "format/large/envelope.hpp"
+#include "format/large/content.hpp"
 #include "starling/backup.hpp"
 
 namespace starling::backup {
 
-namespace large = gateway::large;
+namespace large = format::large;
 
 /// The requests that backup and restore send, implemented by the client library and by the simulator.
 /// They mean the same as in api::Backup. Callbacks run one at a time, and never inside the call.

@@ -3,7 +3,7 @@
 #include "base/hash.hpp"
 #include "format/large/upload_id.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 namespace {
 constexpr std::size_t checksum_bytes = 8;
@@ -21,4 +21,4 @@ std::optional<BytesView> without_checksum(BytesView checked) {
   return body;
 }
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

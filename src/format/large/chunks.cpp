@@ -2,7 +2,7 @@
 
 #include "format/reserved_bucket.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 ring::Key key_of_chunk(const UploadId& upload, std::uint64_t number) {
   Bytes key = Bytes(ring::chunk_prefix) + encode(upload);
@@ -14,4 +14,4 @@ ring::Key key_of_entry(const UploadId& upload) {
   return ring::Key::make(ring::reserved_bucket, Bytes(ring::entry_prefix) + encode(upload)).value();
 }
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

@@ -8,7 +8,7 @@
 
 /// A large value is cut into chunks. Each is a value of its own, at the replicas of a key of its own, and never
 /// changes.
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 using ring::chunk_bytes;
 /// Fewer chunks than this are stored beyond the first missing chunk of an upload, unless its entry is sparse.
@@ -20,4 +20,4 @@ ring::Key key_of_chunk(const UploadId& upload, std::uint64_t number);
 /// Returns the key of the upload's entry.
 ring::Key key_of_entry(const UploadId& upload);
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

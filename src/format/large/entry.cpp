@@ -7,7 +7,7 @@
 #include "format/msgpack_packer.hpp"
 #include "format/msgpack_reader.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 void Declared::merge(const Declared& later) {
   if (later.bytes >= bytes) whole = later.whole || (whole && later.bytes == bytes);
@@ -89,4 +89,4 @@ Result<Entry> join_entries(const std::vector<Bytes>& siblings) {
   return joined;
 }
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

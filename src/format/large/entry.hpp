@@ -6,7 +6,7 @@
 #include "format/key.hpp"
 #include "format/large/upload_id.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 /// What a client has said about a value before its commit.
 struct Declared {
@@ -64,4 +64,4 @@ Result<Entry> decode_entry(BytesView bytes);
 /// longest.
 Result<Entry> join_entries(const std::vector<Bytes>& siblings);
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

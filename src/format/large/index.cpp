@@ -2,7 +2,7 @@
 
 #include "format/reserved_bucket.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 ring::Key key_of_index(std::uint32_t number) {
   Bytes key = "i";
@@ -26,4 +26,4 @@ Uploads join_index(const std::vector<Bytes>& siblings) {
   return uploads;
 }
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

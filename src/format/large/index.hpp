@@ -7,7 +7,7 @@
 #include "format/key.hpp"
 #include "format/large/upload_id.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 /// The index lists all uploads that have chunks, spread over this many keys. An upload is added before its first chunk.
 inline constexpr std::uint32_t index_keys = 64;
@@ -20,4 +20,4 @@ Bytes encode(const Uploads& uploads);
 /// Returns the union of concurrent versions. A surplus id is harmless.
 Uploads join_index(const std::vector<Bytes>& siblings);
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

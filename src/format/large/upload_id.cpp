@@ -3,7 +3,7 @@
 #include "base/byte_order.hpp"
 #include "base/ensure.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 void append_number(Bytes& out, std::uint64_t number) { append_big_endian(out, number, sizeof number); }
 
@@ -24,4 +24,4 @@ UploadId decode_upload_id(BytesView bytes) {
   return {.begun = {number_in(bytes.substr(0, 8))}, .chance = number_in(bytes.substr(8))};
 }
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

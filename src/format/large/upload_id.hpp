@@ -7,7 +7,7 @@
 #include "base/error.hpp"
 #include "base/time.hpp"
 
-namespace starling::gateway::large {
+namespace starling::format::large {
 
 /// Identifies an upload and the value that it becomes: its start time and a random number.
 struct UploadId {
@@ -27,4 +27,4 @@ UploadId decode_upload_id(BytesView bytes);
 void append_number(Bytes& out, std::uint64_t number);
 std::uint64_t number_in(BytesView eight_bytes);
 
-}  // namespace starling::gateway::large
+}  // namespace starling::format::large

@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "base/request_name.hpp"
-#include "gateway/describe.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway {
 
@@ -61,8 +61,9 @@ Action decode_atomic(Arguments& arguments, Options& options) {
   if (operation.request_id == request_of_words(""))
     arguments.fail(ErrorCode::invalid, "request_id is empty: give each write its own, or omit it");
   if (kind != wire::AtomicOperation::Kind::get) read_session(arguments.bytes(protocol::request_id), operation);
-  return op::Atomic{arguments.key(arguments.bytes(protocol::key), ring::Key::make_atomic), std::move(operation),
-                    arguments.optional<std::uint64_t>(protocol::version)};
+  return op::Atomic{.key = arguments.key(arguments.bytes(protocol::key), ring::Key::make_atomic),
+                    .operation = std::move(operation),
+                    .watched_version = arguments.optional<std::uint64_t>(protocol::version)};
 }
 
 Action decode_saved_state_get(Arguments& arguments, Options& options) {

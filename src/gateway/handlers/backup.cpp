@@ -1,5 +1,5 @@
-#include "gateway/describe.hpp"
 #include "gateway/handlers/handler.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway {
 namespace {

@@ -1,6 +1,5 @@
 #include "gateway/handlers/buckets.hpp"
 
-#include <array>
 #include <map>
 #include <utility>
 
@@ -9,16 +8,6 @@
 namespace starling::gateway {
 
 namespace {
-
-std::string_view conflicts_name(bool replace) { return replace ? "latest" : "siblings"; }
-
-std::string_view compression_name(bool compress) { return protocol::compression.choices[compress ? 0 : 1]; }
-
-std::string level_name(QuorumLevel level) {
-  constexpr std::array names{"default", "one", "quorum", "all"};
-  if (level.kind == QuorumLevel::Kind::number) return std::to_string(level.number);
-  return names.at(std::to_underlying(level.kind));
-}
 
 /// Returns why the list is incomplete, or nothing.
 std::string warning_of(const port::BucketsReply& reply) {
@@ -68,11 +57,6 @@ std::span<const Handler> bucket_handlers() {
   return handlers;
 }
 
-void pack_default_level(Fields& fields, std::string_view name, QuorumLevel level) {
-  if (level.kind == QuorumLevel::Kind::number) return fields.natural(name, level.number);
-  if (level != QuorumLevel()) fields.text(name, level_name(level));
-}
-
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
   std::map<BytesView, std::pair<ring::BucketDefaults, wire::BucketSize>> buckets;
   for (const auto& [name, defaults] : reply.defaults) buckets[name].first = defaults;
@@ -100,17 +84,6 @@ void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
     if (!defaults.compress) fields.text("compression", compression_name(false));
     if (defaults.atomic_items) fields.boolean("atomic_items", true);
   }
-}
-
-std::string summary_of(const ring::BucketChange& change) {
-  std::string text = change.bucket;
-  if (change.replace) text += fmt::format(" conflicts={}", conflicts_name(*change.replace));
-  if (change.ttl_ms) text += fmt::format(" ttl_ms={}", *change.ttl_ms);
-  if (change.r) text += " r=" + level_name(*change.r);
-  if (change.w) text += " w=" + level_name(*change.w);
-  if (change.compress) text += fmt::format(" compression={}", compression_name(*change.compress));
-  if (change.atomic_items) text += *change.atomic_items ? " items=atomic" : " items=plain";
-  return text;
 }
 
 }  // namespace starling::gateway

@@ -3,7 +3,7 @@
 #include <span>
 
 #include "format/msgpack_packer.hpp"
-#include "gateway/arguments.hpp"
+#include "gateway/handlers/arguments.hpp"
 
 namespace starling::gateway {
 

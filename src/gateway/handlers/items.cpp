@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "gateway/describe.hpp"
 #include "gateway/handlers/handler.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -32,10 +32,10 @@ ring::ItemRange read_item_range(Arguments& arguments) {
   return range;
 }
 
-template <bool counts>
+template <op::Query::Shows shows>
 Action decode_query(Arguments& arguments, Options&) {
   return op::Query{read_item_range(arguments), Bytes(arguments.bytes(protocol::cursor)),
-                   static_cast<std::uint32_t>(arguments.number(protocol::limit)), counts};
+                   static_cast<std::uint32_t>(arguments.number(protocol::limit)), shows};
 }
 
 Action decode_delete_range(Arguments& arguments, Options&) {
@@ -75,8 +75,8 @@ Action decode_collections(Arguments& arguments, Options& options) {
 
 std::span<const Handler> item_handlers() {
   static constexpr Handler handlers[]{
-      {protocol::method("item.query"), decode_query<false>},
-      {protocol::method("item.count"), decode_query<true>, pack_item_count},
+      {protocol::method("item.query"), decode_query<op::Query::Shows::values>},
+      {protocol::method("item.count"), decode_query<op::Query::Shows::count>, pack_item_count},
       {protocol::method("item.delete_range"), decode_delete_range, pack_item_count},
       {protocol::method("item.watch"), decode_item_watch},
       {protocol::method("item.collections"), decode_collections},

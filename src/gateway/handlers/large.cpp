@@ -41,7 +41,7 @@ Action decode_uploads_abort(Arguments& arguments, Options&) {
   const auto parse = [](BytesView hex, std::uint64_t& number) {
     return std::from_chars(hex.begin(), hex.end(), number, 16).ptr == hex.end();
   };
-  large::UploadId upload;
+  format::large::UploadId upload;
   if (id.size() != 32 || !parse(id.substr(0, 16), upload.begun.unix_ms) || !parse(id.substr(16), upload.chance))
     arguments.fail(ErrorCode::invalid, "the id of an upload has 32 hex digits: see 'kvcli uploads list'");
   return op::UploadsAbort{upload};

@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
-#include "gateway/describe.hpp"
 #include "gateway/handlers/handler.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway {
 namespace {

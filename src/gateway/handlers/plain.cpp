@@ -1,7 +1,7 @@
 #include "format/msgpack_reader.hpp"
-#include "gateway/decode.hpp"
-#include "gateway/describe.hpp"
+#include "gateway/handlers/decode.hpp"
 #include "gateway/handlers/handler.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -69,7 +69,7 @@ Action decode_mput(Arguments& arguments, Options& options) {
 
 op::Put read_put(Arguments& arguments, ring::Key key) {
   const BytesView type = arguments.bytes(protocol::content_type);
-  if (!large::is_valid_type(type))
+  if (!format::large::is_valid_type(type))
     arguments.fail(ErrorCode::invalid, "content_type must have at most 32 KiB and no control characters");
   const bool key_is_item = ring::is_item(key.kind);
   return {.key = std::move(key),

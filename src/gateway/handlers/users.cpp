@@ -1,25 +1,17 @@
 #include "gateway/handlers/users.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "gateway/describe.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway {
 
 namespace {
-
-struct Role {
-  std::string_view name;
-  bool ring::Grants::*granted;
-};
-constexpr std::array roles{Role{"monitor", &ring::Grants::monitor}, Role{"backup", &ring::Grants::backup},
-                           Role{"admin", &ring::Grants::admin}};
 
 /// Never quotes the text: a caller may have sent the token itself by mistake.
 TokenHash read_token_hash(Arguments& arguments, const Option& option) {
@@ -57,7 +49,7 @@ ring::Grants read_grants(Arguments& arguments) {
                       .read_all = arguments.flag(protocol::read_all),
                       .write_all = arguments.flag(protocol::write_all)};
   std::set<Bytes> named = read_set(arguments, protocol::roles);
-  for (const Role& role : roles) grants.*role.granted = named.erase(Bytes(role.name)) > 0;
+  for (const UserRole& role : user_roles) grants.*role.granted = named.erase(Bytes(role.name)) > 0;
   if (!named.empty())
     arguments.fail(ErrorCode::invalid,
                    fmt::format("there is no role {}: use monitor, backup or admin", gateway::quoted(*named.begin())));
@@ -82,9 +74,9 @@ void pack_user(wire::Packer& packer, const ring::User& user, const std::map<Toke
   for (const Bytes& bucket : grants.write) wire::pack_bin(packer, bucket);
   fields.boolean("read_all", grants.read_all);
   fields.boolean("write_all", grants.write_all);
-  const auto granted = [&](const Role& role) { return grants.*role.granted; };
-  fields.array("roles", static_cast<std::size_t>(std::ranges::count_if(roles, granted)));
-  for (const Role& role : roles)
+  const auto granted = [&](const UserRole& role) { return grants.*role.granted; };
+  fields.array("roles", static_cast<std::size_t>(std::ranges::count_if(user_roles, granted)));
+  for (const UserRole& role : user_roles)
     if (granted(role)) wire::pack_str(packer, role.name);
   fields.text("token_hash", fmt::format("{:02x}", fmt::join(user.token, "")));
   if (user.previous_token)
@@ -138,17 +130,6 @@ void pack_users(wire::Packer& packer, const port::UsersReply& reply) {
   for (const std::string& name : reply.unreported) wire::pack_str(packer, name);
   fields.array("users", reply.users.size());
   for (const ring::User& user : reply.users) pack_user(packer, user, reply.last_used);
-}
-
-std::string summary_of(const ring::User& user) {
-  std::string text = user.name;
-  for (const Role& role : roles)
-    if (user.grants.*role.granted) text.append(" ").append(role.name);
-  if (user.grants.write_all) text += " write_all";
-  if (user.grants.read_all) text += " read_all";
-  for (const Bytes& bucket : user.grants.write) text.append(" write=").append(bucket);
-  for (const Bytes& bucket : user.grants.read) text.append(" read=").append(bucket);
-  return text;
 }
 
 }  // namespace starling::gateway

@@ -30,7 +30,7 @@ std::uint64_t request_id_of(const ring::Key& chunk, BytesView value) {
 
 port::PutRequest chunk_write(const Task& task, const UploadToken& token, std::uint64_t number, Bytes value) {
   const ring::BucketDefaults defaults = defaults_of(task, token.key);
-  port::PutRequest put{.key = key_of_chunk(token.upload, number),
+  port::PutRequest put{.key = format::large::key_of_chunk(token.upload, number),
                        .value = std::move(value),
                        .w = task.options().w != QuorumLevel() ? task.options().w : defaults.w,
                        .compress = defaults.compress};

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "gateway/task.hpp"
+#include "gateway/tasks/task.hpp"
 
 namespace starling::gateway::large {
 

@@ -11,6 +11,8 @@
 
 namespace starling::gateway::large {
 
+using namespace format::large;
+
 namespace {
 
 constexpr port::QuorumLevel majority{port::QuorumLevel::Kind::quorum, 0};

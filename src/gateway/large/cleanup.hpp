@@ -3,18 +3,18 @@
 #include <vector>
 
 #include "format/large/entry.hpp"
-#include "gateway/task.hpp"
+#include "gateway/tasks/task.hpp"
 
 /// Finds unfinished uploads and deletes their chunks.
 namespace starling::gateway::large {
 
 /// Returns whether one of the values consists of the upload's chunks.
-bool refers_to(const port::GetReply& read, const UploadId& upload);
+bool refers_to(const port::GetReply& read, const format::large::UploadId& upload);
 
 /// An upload whose entry forbids a commit.
 struct ClosedUpload {
-  UploadId id;
-  Entry entry;
+  format::large::UploadId id;
+  format::large::Entry entry;
   std::vector<Bytes> siblings;  ///< of the entry, as stored
   port::QuorumLevel r;          ///< for reading chunks and the entry
 };
@@ -26,7 +26,7 @@ void delete_chunks(Task& task, const ClosedUpload& upload, const Then<>& then);
 
 /// Closes an uncommitted upload, deletes its chunks and finishes the task. The entry stays for the sweep, which deletes
 /// chunks that were still in flight. A committed upload keeps its chunks; unless `must_exist`, it is closed too.
-void abort_upload(Task& task, const UploadId& upload, bool must_exist);
+void abort_upload(Task& task, const format::large::UploadId& upload, bool must_exist);
 /// Finishes the task with the uploads that abort_upload() accepts.
 void list_uploads(Task& task, bool recent);
 

@@ -16,6 +16,8 @@
 
 namespace starling::gateway::large {
 
+using namespace format::large;
+
 namespace {
 
 /// Returns a single-use id for the write of an upload. It omits the context, which a repeated commit may read anew.

@@ -12,6 +12,8 @@
 
 namespace starling::gateway::large {
 
+using namespace format::large;
+
 namespace {
 
 class Download final : public Task::State {

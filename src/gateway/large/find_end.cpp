@@ -12,6 +12,8 @@
 
 namespace starling::gateway::large {
 
+using namespace format::large;
+
 namespace {
 
 /// Which chunks count as stored.

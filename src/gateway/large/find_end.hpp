@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "gateway/task.hpp"
+#include "gateway/tasks/task.hpp"
 
 namespace starling::gateway::large {
 
@@ -18,6 +18,7 @@ void walk_chunks(Task& task, const UploadToken& token, std::uint64_t from, std::
 void find_end(Task& task, const UploadToken& token, Then<const UploadToken&> then);
 /// Continues with the token at the first missing byte of an upload, and its entry. Fails with `not_found` if the upload
 /// is closed.
-void find_progress(Task& task, const UploadToken& token, const Then<const UploadToken&, const Entry&>& then);
+void find_progress(Task& task, const UploadToken& token,
+                   const Then<const UploadToken&, const format::large::Entry&>& then);
 
 }  // namespace starling::gateway::large

@@ -10,6 +10,8 @@
 
 namespace starling::gateway::large {
 
+using namespace format::large;
+
 namespace {
 
 constexpr port::QuorumLevel from_all{port::QuorumLevel::Kind::all, 0};

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "gateway/task.hpp"
+#include "gateway/tasks/task.hpp"
 
 namespace starling::gateway::large {
 

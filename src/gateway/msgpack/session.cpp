@@ -9,8 +9,8 @@
 #include "base/release.hpp"
 #include "format/msgpack_packer.hpp"
 #include "format/msgpack_reader.hpp"
-#include "gateway/answer.hpp"
-#include "gateway/decode.hpp"
+#include "gateway/handlers/answer.hpp"
+#include "gateway/handlers/decode.hpp"
 #include "wire/stranger.hpp"
 
 namespace starling::gateway {

@@ -5,9 +5,9 @@
 
 #include "base/slot_table.hpp"
 #include "format/msgpack_scan.hpp"
+#include "gateway/compat/older_export.hpp"
 #include "gateway/conversation.hpp"
 #include "gateway/msgpack/client_clock.hpp"
-#include "gateway/older_export.hpp"
 
 namespace starling::gateway {
 

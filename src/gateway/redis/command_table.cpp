@@ -6,12 +6,12 @@
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
+#include "gateway/operation/names.hpp"
 #include "gateway/redis/info.hpp"
 #include "gateway/redis/listing.hpp"
 #include "gateway/redis/rename.hpp"
 #include "gateway/redis/scripts.hpp"
-#include "redis/refusals.hpp"
+#include "redis/encoding/refusals.hpp"
 
 namespace starling::gateway::redis {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
+#include "gateway/operation/names.hpp"
 #include "gateway/redis/command_table.hpp"
 #include "redis/glob.hpp"
 

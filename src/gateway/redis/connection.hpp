@@ -7,7 +7,7 @@
 #include "gateway/channel.hpp"
 #include "gateway/redis/parser.hpp"
 #include "gateway/redis/server.hpp"
-#include "redis/resp.hpp"
+#include "redis/encoding/resp.hpp"
 
 namespace starling::gateway::redis {
 

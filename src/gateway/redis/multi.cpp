@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "redis/refusals.hpp"
+#include "redis/encoding/refusals.hpp"
 
 namespace starling::gateway::redis {
 

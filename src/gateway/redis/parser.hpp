@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
-#include "redis/words.hpp"
+#include "redis/encoding/words.hpp"
 
 namespace starling::gateway::redis {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/error_table.hpp"
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
 #include "redis/program.hpp"
 
 namespace starling::gateway::redis {

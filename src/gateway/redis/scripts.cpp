@@ -5,8 +5,8 @@
 
 #include "base/hash.hpp"
 #include "gateway/redis/listing.hpp"
+#include "redis/encoding/refusals.hpp"
 #include "redis/lua/script.hpp"
-#include "redis/refusals.hpp"
 
 namespace starling::gateway::redis {
 

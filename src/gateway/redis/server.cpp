@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
-#include "redis/refusals.hpp"
+#include "gateway/operation/names.hpp"
+#include "redis/encoding/refusals.hpp"
 
 namespace starling::gateway::redis {
 

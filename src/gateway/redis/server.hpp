@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "format/redis_buckets.hpp"
-#include "gateway/gateway.hpp"
-#include "redis/script_budget.hpp"
+#include "gateway/state/gateway.hpp"
+#include "redis/lua/script_budget.hpp"
 
 namespace starling::gateway::redis {
 
@@ -50,7 +50,7 @@ class Server {
 
   explicit Server(Gateway& of, Settings with = {}) : gateway(of), settings(with) {}
 
-  /// Counts and logs a command's reply if it is a refusal (redis/refusals.hpp), because some libraries hide it.
+  /// Counts and logs a command's reply if it is a refusal (redis/encoding/refusals.hpp), because some libraries hide it.
   void inspect_reply(BytesView command, BytesView reply);
   void note_deep_pipeline() { deep_pipeline_at_ = gateway.now(); }
   /// Takes the node's figures, and adds what `status` should say about the last minutes. Call it a few times per

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
+#include "redis/encoding/refusals.hpp"
 #include "redis/program.hpp"
-#include "redis/refusals.hpp"
 
 namespace starling::gateway::redis {
 

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "gateway/methods.hpp"
+#include "gateway/operation/methods.hpp"
 
 namespace starling::gateway {
 

@@ -94,9 +94,9 @@ void TextSession::send_value(std::vector<Bytes>& values, const large::Signer& si
   if (values.size() > 1)
     return respond(error_line({ErrorCode::too_many_siblings, fmt::format("the key has {} values", values.size())},
                               ", written at the same time: HTTP shows them all, and a PUT replaces them"));
-  const large::Content content = large::unwrap(std::move(values.front()));
+  const format::large::Content content = format::large::unwrap(std::move(values.front()));
   if (content.manifest() == nullptr) return respond(std::get<Bytes>(content.value), "\n");
-  const large::Manifest& value = *content.manifest();
+  const format::large::Manifest& value = *content.manifest();
   channel_.submit({&protocol::method("kv.read"), {}, op::Read{value, 0, value.bytes, true, signer.sign(value)}});
 }
 

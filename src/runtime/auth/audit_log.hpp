@@ -7,8 +7,8 @@
 #include <string>
 #include <tuple>
 
-#include "gateway/access.hpp"
-#include "runtime/log.hpp"
+#include "gateway/state/access.hpp"
+#include "runtime/log/log.hpp"
 
 namespace starling::runtime {
 

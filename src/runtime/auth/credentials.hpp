@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/access.hpp"
+#include "gateway/state/access.hpp"
 #include "runtime/auth/watched_file.hpp"
 #include "runtime/config/settings.hpp"
 #include "security/tls.hpp"

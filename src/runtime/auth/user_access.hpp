@@ -3,11 +3,11 @@
 #include <string>
 #include <vector>
 
-#include "gateway/gateway.hpp"
+#include "gateway/state/gateway.hpp"
 #include "node/node.hpp"
 #include "runtime/config/settings.hpp"
-#include "runtime/log.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/loop/loop.hpp"
 
 namespace starling::runtime {
 

@@ -2,7 +2,7 @@
 
 #include "backup/core/partition_backup.hpp"
 #include "format/large/chunks.hpp"
-#include "gateway/methods.hpp"
+#include "gateway/operation/methods.hpp"
 #include "stepped_store.hpp"
 
 namespace starling::backup::test {
@@ -291,7 +291,7 @@ TEST_CASE("concurrent restores leave the value readable") {
   }
 }
 
-large::UploadToken upload(Store& store) {
+gateway::large::UploadToken upload(Store& store) {
   const auto begun = std::get<gateway::Progress>(call(store, "kv.upload_begin", op::UploadBegin{film}));
   return std::get<gateway::Progress>(call(store, "kv.upload_write", op::UploadWrite{begun.token, first_cut})).token;
 }

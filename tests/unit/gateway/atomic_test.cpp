@@ -147,7 +147,7 @@ TEST_CASE("HTTP refuses an oversized atomic value before its body, and an add wi
 }
 
 TEST_CASE("an atomic value that imitates a manifest is returned as it is") {
-  const Bytes imitation = large::wrap({large::Manifest{{}, 9'000'000, 1000}, {}});
+  const Bytes imitation = format::large::wrap({format::large::Manifest{{}, 9'000'000, 1000}, {}});
   http::HttpClient client;
   client.send(http::request("GET /v1/atomic/k"));
   CHECK(client.answer_with(port::AtomicReply{false, 8, imitation}).ends_with(imitation));

@@ -101,7 +101,7 @@ TEST_CASE("reads tell the time left of each value, and of the key if all expire"
   client.call(1, "kv.get", array("k"));
   CHECK(client.answer_with(port::GetReply{.values = {"a", "b"}, .ttls_ms = {5, 7}}).ends_with(R"([5,7],"ttl_ms":7}])"));
   client.call(1, "kv.scan", array());
-  const Bytes manifest = large::wrap({large::Manifest{{}, 9'000'000, 1000}, {}});
+  const Bytes manifest = format::large::wrap({format::large::Manifest{{}, 9'000'000, 1000}, {}});
   const std::string page = client.answer_with(
       port::ScanReply{{{.key = "k", .values = {manifest, "b"}, .ttls_ms = {7, 5}, .deadlines = {17, 15}}}});
   CHECK(page.contains(R"("ttls_ms":[5],"expires_ms":[15],"ttl_ms":7,"large")"));

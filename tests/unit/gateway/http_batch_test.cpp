@@ -185,5 +185,5 @@ TEST_CASE("the lines of a batch share one limit on their parts") {
 TEST_CASE("the content types of an export are stored") {
   HttpClient client;
   client.send(request("POST /v1/batch/put", "", R"({"key":"k","values":["<p>"],"content_types":["text/html"]})"));
-  CHECK(large::type_in(client.newest<port::PutRequest>().value) == "text/html");
+  CHECK(format::large::type_in(client.newest<port::PutRequest>().value) == "text/html");
 }

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "format/large/envelope.hpp"
+#include "format/large/content.hpp"
 #include "http_client.hpp"
 
 using namespace starling;
@@ -134,7 +134,8 @@ TEST_CASE("GET /fetch gives all keys, however many pages they take") {
 }
 
 TEST_CASE("/fetch has null for a large value, and says where it is") {
-  const Bytes stored = large::wrap({.value = large::Manifest{.upload = {}, .bytes = 9'000'000, .chunk_bytes = 5}});
+  const Bytes stored =
+      format::large::wrap({.value = format::large::Manifest{.upload = {}, .bytes = 9'000'000, .chunk_bytes = 5}});
   const std::string shown = R"({"key":{"encoding":"string","data":"film"},"value":null,)"
                             R"("large":{"size":9000000,"path":"/v1/large/)";
   HttpClient client;

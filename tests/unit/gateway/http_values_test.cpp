@@ -200,7 +200,7 @@ TEST_CASE("an ETag that a proxy has weakened still matches") {
 }
 
 TEST_CASE("a page of a list keeps its bucket and content types as the body of a batch") {
-  const Bytes typed = gateway::large::wrap({Bytes("[]"), "application/json"});
+  const Bytes typed = format::large::wrap({Bytes("[]"), "application/json"});
   HttpClient lister;
   lister.send(request("GET /v1/kv?bucket=z"));
   const std::string page(body_of(lister.answer_with(port::ScanReply{{{"k", {typed}, "c"}}, ""})));

@@ -8,6 +8,7 @@
 
 using namespace starling;
 using namespace starling::gateway;
+using namespace starling::format::large;
 using namespace starling::gateway::large;
 
 namespace {

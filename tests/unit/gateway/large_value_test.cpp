@@ -1,9 +1,10 @@
 #include <doctest/doctest.h>
 
-#include "format/large/envelope.hpp"
-#include "gateway/large/upload_token.hpp"
+#include "format/large/content.hpp"
+#include "gateway/operation/upload_token.hpp"
 
 using namespace starling;
+using namespace starling::format::large;
 using namespace starling::gateway::large;
 using namespace std::string_literals;
 

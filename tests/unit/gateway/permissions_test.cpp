@@ -243,7 +243,7 @@ TEST_CASE("every read returns handles that work for readers of that bucket alone
 
 TEST_CASE("a value that imitates a manifest stays a plain value") {
   Secured store;
-  const Bytes imitation = large::wrap({store.manifest, {}});
+  const Bytes imitation = format::large::wrap({store.manifest, {}});
   CHECK(store.web("other", "PUT /v1/kv/k?bucket=other", imitation).starts_with("HTTP/1.1 200"));
   CHECK(store.web("other", "GET /v1/kv/k?bucket=other").ends_with("\r\n\r\n" + imitation));
 }
@@ -254,7 +254,7 @@ TEST_CASE("a scan signs its handles, and its cursor hides the keys of other buck
   std::vector<Asked> asked;
   session->feed(with_token(Via::msgpack, request(1, "kv.scan", array()), "stl_reader"), asked);
   const Bytes cursor = "\x01..hidden-key";
-  session->reply(asked.at(1).id, port::ScanReply{{{"film", {large::wrap({store.manifest, {}})}, "c"}}, cursor});
+  session->reply(asked.at(1).id, port::ScanReply{{{"film", {format::large::wrap({store.manifest, {}})}, "c"}}, cursor});
   Bytes output;
   session->take_output(output);
   CHECK(output.contains(store.signer().handle(store.manifest)));

@@ -16,10 +16,11 @@ namespace {
 struct LongDownload : http::HttpClient {
   LongDownload() {
     send(http::request("GET /v1/kv/k"));
-    answer_with(port::GetReply{{large::wrap({large::Manifest{{}, 1'000'000'000, large::chunk_bytes}, {}})}, "c"});
+    answer_with(port::GetReply{
+        {format::large::wrap({format::large::Manifest{{}, 1'000'000'000, format::large::chunk_bytes}, {}})}, "c"});
   }
 
-  const port::GetReply chunk{{Bytes(large::chunk_bytes, 'x')}, "c"};
+  const port::GetReply chunk{{Bytes(format::large::chunk_bytes, 'x')}, "c"};
 };
 
 }  // namespace
@@ -55,7 +56,7 @@ TEST_CASE("a long response is made no faster than the client reads") {
     for (const Asked& one : std::exchange(client.asked, {})) client.session.reply(one.id, client.chunk);
     client.session.feed({}, client.asked);
   }
-  CHECK(client.session.unread_bytes() < 9 * large::chunk_bytes);
+  CHECK(client.session.unread_bytes() < 9 * format::large::chunk_bytes);
   CHECK_FALSE(client.session.wants_input());
   client.take();
   CHECK((client.session.wants_input() && client.session.mid_message()));

@@ -7,7 +7,7 @@
 #include "gateway/http/codecs/representation.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
-#include "redis/value_json.hpp"
+#include "redis/encoding/value_json.hpp"
 
 namespace starling::gateway::http {
 

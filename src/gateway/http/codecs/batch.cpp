@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "gateway/answer.hpp"
-#include "gateway/decode.hpp"
+#include "gateway/handlers/answer.hpp"
+#include "gateway/handlers/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/batch_items.hpp"
 #include "gateway/http/json/errors.hpp"

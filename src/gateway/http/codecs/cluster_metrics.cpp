@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "gateway/describe.hpp"
+#include "gateway/results/describe.hpp"
 
 namespace starling::gateway::http {
 

@@ -1,6 +1,6 @@
 #include "gateway/http/codecs/codec.hpp"
 
-#include "gateway/answer.hpp"
+#include "gateway/handlers/answer.hpp"
 #include "gateway/http/json/errors.hpp"
 
 namespace starling::gateway::http {

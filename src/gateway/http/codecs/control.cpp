@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "gateway/answer.hpp"
-#include "gateway/decode.hpp"
+#include "gateway/handlers/answer.hpp"
+#include "gateway/handlers/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/codecs/openapi.hpp"
 #include "gateway/http/codecs/page.hpp"

@@ -11,11 +11,11 @@
 
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
-#include "gateway/arguments.hpp"
 #include "gateway/channel.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/json/read_json.hpp"
+#include "gateway/operation/names.hpp"
 
 namespace starling::gateway::http {
 
@@ -51,7 +51,8 @@ class PairsCodec : public Codec {
   Result<Body> decode_head(Operation& operation) override {
     auto* scan = std::get_if<op::Scan>(&operation.action);
     if (scan == nullptr) return Body::document;
-    *scan = {.limit = static_cast<std::uint32_t>(batch_items_max), .all_pages = true};
+    *scan = {.limit = static_cast<std::uint32_t>(batch_items_max)};
+    operation.options.all_pages = true;
     return Body::none;
   }
 
@@ -171,11 +172,11 @@ class FetchCodec final : public PairsCodec {
   /// Shows a large value as null, which these clients understand, with its address beside it.
   void add_values(Bytes& text, const Json& key, const std::vector<Bytes>& values, const large::Signer& signer) {
     for (const Bytes& stored : values) {
-      if (large::manifest_in(stored)) {
+      if (format::large::manifest_in(stored)) {
         complete_ = false;
         add_pair(text, {{"key", key}, {"value", nullptr}, {"large", json_of_stored(stored, signer)}});
       } else {
-        add_pair(text, {{"key", key}, {"value", to_encoded(std::get<Bytes>(large::unwrap(stored).value))}});
+        add_pair(text, {{"key", key}, {"value", to_encoded(std::get<Bytes>(format::large::unwrap(stored).value))}});
       }
     }
   }

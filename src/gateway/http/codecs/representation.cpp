@@ -15,14 +15,14 @@
 #include "base/utf8.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
-#include "gateway/ttl.hpp"
-#include "redis/value_json.hpp"
+#include "gateway/results/ttl.hpp"
+#include "redis/encoding/value_json.hpp"
 
 namespace starling::gateway::http {
 
 namespace {
 
-std::string type_of(const large::Content& content) {
+std::string type_of(const format::large::Content& content) {
   const auto is_control = [](unsigned char letter) { return letter < ' ' || letter == 0x7f; };
   if (!content.type.empty() && std::ranges::none_of(content.type, is_control)) return content.type;
   const auto* plain = std::get_if<Bytes>(&content.value);
@@ -49,13 +49,13 @@ std::optional<Range> requested_range(const Request& request, std::string_view et
   return Range{std::min(*from, size), to && *to < size ? *to + 1 : size};
 }
 
-Piece piece_of(large::Content& content, Range range) {
-  if (const large::Manifest* manifest = content.manifest())
+Piece piece_of(format::large::Content& content, Range range) {
+  if (const format::large::Manifest* manifest = content.manifest())
     return op::Read{*manifest, range.begin, range.end - range.begin, true};
   return std::move(std::get<Bytes>(content.value).erase(range.end).erase(0, range.begin));
 }
 
-Response one_value(const Request& request, large::Content content, std::string_view etag) {
+Response one_value(const Request& request, format::large::Content content, std::string_view etag) {
   const std::uint64_t size = content.size();
   const auto range = requested_range(request, etag, size);
   if (range && range->begin >= range->end)
@@ -75,7 +75,7 @@ Response multipart(std::vector<Bytes> values, std::string boundary) {
   } while (std::ranges::any_of(values, [&](const Bytes& value) { return value.contains(boundary); }));
   Response response(300, "multipart/mixed; boundary=" + boundary, "--" + boundary);
   for (Bytes& stored : values) {
-    large::Content content = large::unwrap(std::move(stored));
+    format::large::Content content = format::large::unwrap(std::move(stored));
     response.body.emplace_back(fmt::format("\r\nContent-Type: {}\r\n\r\n", type_of(content)));
     response.body.push_back(piece_of(content, {0, content.size()}));
     response.body.emplace_back("\r\n--" + boundary);
@@ -111,7 +111,7 @@ Response negotiate(const Request& request, port::GetReply& reply, const std::str
 
   const Accepted accepted = read_accept(request);
   if (count == 1 && (raw || !prefers_json(accepted)))
-    return one_value(request, large::unwrap(std::move(reply.values.front())), etag);
+    return one_value(request, format::large::unwrap(std::move(reply.values.front())), etag);
   if (count > 1 && weight_of(accepted, "multipart/mixed") > weight_of(accepted, "application/json"))
     return multipart(std::move(reply.values), etag);
   Json json = Json::object();
@@ -161,7 +161,7 @@ Response represent(const Request& request, port::GetReply reply, bool raw, const
   return with_value_headers(std::move(response), etag);
 }
 
-Response represent(const Request& request, const large::Manifest& value) {
+Response represent(const Request& request, const format::large::Manifest& value) {
   const std::string etag = etag_of({encode(value)});
   return with_value_headers(check_precondition(request, etag).value_or(one_value(request, {value, {}}, etag)), etag);
 }

@@ -8,7 +8,7 @@ namespace starling::gateway::http {
 /// under 300, or 404. With `raw` a success is always the bytes of one value, and siblings are a 409.
 Response represent(const Request& request, port::GetReply reply, bool raw, const large::Signer& signer);
 /// Returns the response to a read of one large value by its handle.
-Response represent(const Request& request, const large::Manifest& value);
+Response represent(const Request& request, const format::large::Manifest& value);
 /// Returns the response to a read of an atomic key.
 Response represent(const Request& request, port::AtomicReply reply);
 

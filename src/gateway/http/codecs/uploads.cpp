@@ -8,9 +8,9 @@
 #include "format/large/chunks.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/errors.hpp"
-#include "gateway/http/routing/handles.hpp"
 #include "gateway/http/routing/origin.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/http/syntax/handles.hpp"
 
 namespace starling::gateway::http {
 
@@ -35,7 +35,7 @@ Result<> read_range(const Request& request, op::UploadWrite& piece) {
   piece.declared.bytes = read_natural(range).value_or(*last + 1);
   piece.declared.whole = range != "*";
   piece.end = *last + 1;
-  if (*last + 1 < piece.declared.bytes && (*last + 1) % large::chunk_bytes != 0)
+  if (*last + 1 < piece.declared.bytes && (*last + 1) % format::large::chunk_bytes != 0)
     return fail(
         ErrorCode::invalid,
         fmt::format("no piece could follow one that ends after {} bytes: make each but the last a multiple of 1 MiB",

@@ -7,8 +7,8 @@
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/parameters.hpp"
 #include "gateway/http/syntax/fields.hpp"
-#include "gateway/ttl.hpp"
-#include "redis/value_json.hpp"
+#include "gateway/results/ttl.hpp"
+#include "redis/encoding/value_json.hpp"
 
 namespace starling::gateway::http {
 
@@ -33,7 +33,7 @@ class ReadCodec final : public Codec {
   }
 
  private:
-  large::Manifest manifest_;
+  format::large::Manifest manifest_;
 };
 
 /// A put, a delete, or the commit of an upload.

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "base/base64.hpp"
-#include "gateway/arguments.hpp"
 #include "gateway/http/json/read_json.hpp"
-#include "gateway/operation.hpp"
+#include "gateway/operation/names.hpp"
+#include "gateway/operation/operation.hpp"
 
 namespace starling::gateway::http {
 
@@ -34,7 +34,7 @@ class ItemReader {
     if (json_.contains("value") && json_.contains("values")) return wrong("has a \"value\" and \"values\"");
     if (item_.content_types.empty()) item_.content_types.resize(item_.values.size());
     if (item_.content_types.size() != item_.values.size() ||
-        !std::ranges::all_of(item_.content_types, large::is_valid_type))
+        !std::ranges::all_of(item_.content_types, format::large::is_valid_type))
       return wrong("needs one content type per value, without control characters");
     // The result of a read has both, and `ttls_ms` is the exact one.
     if (!json_.contains("ttls_ms") && !shared_ttl_.empty())

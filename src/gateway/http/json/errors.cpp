@@ -1,7 +1,7 @@
 #include "gateway/http/json/errors.hpp"
 
 #include "base/error_table.hpp"
-#include "gateway/answer.hpp"
+#include "gateway/handlers/answer.hpp"
 
 namespace starling::gateway::http {
 

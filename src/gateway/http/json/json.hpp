@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 #include "format/msgpack_packer.hpp"
-#include "gateway/large/signature.hpp"
+#include "gateway/operation/signature.hpp"
 #include "port/client.hpp"
 
 /// The values of docs/reference/protocol.md as JSON. Bytes are a string where they are text, else {"base64": "..."},

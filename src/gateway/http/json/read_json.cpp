@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
+#include "gateway/operation/names.hpp"
 
 #include <set>
 #include <string>

@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/address.hpp"
-#include "gateway/arguments.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/operation/names.hpp"
 
 namespace starling::gateway::http {
 

@@ -13,9 +13,9 @@
 #include "base/duration_text.hpp"
 #include "base/request_name.hpp"
 #include "format/msgpack_packer.hpp"
-#include "gateway/decode.hpp"
-#include "gateway/http/routing/handles.hpp"
+#include "gateway/handlers/decode.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/http/syntax/handles.hpp"
 #include "protocol/atomic.hpp"
 
 namespace starling::gateway::http {

@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "gateway/arguments.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/origin.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/operation/names.hpp"
 
 namespace starling::gateway::http {
 

@@ -6,7 +6,7 @@
 
 #include "gateway/http/syntax/message.hpp"
 #include "gateway/http/syntax/target.hpp"
-#include "gateway/operation.hpp"
+#include "gateway/operation/operation.hpp"
 
 namespace starling::gateway::http {
 

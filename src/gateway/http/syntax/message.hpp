@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
-#include "gateway/operation.hpp"
+#include "gateway/operation/operation.hpp"
 
 namespace starling::gateway::http {
 

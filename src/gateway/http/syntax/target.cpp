@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "gateway/arguments.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/operation/names.hpp"
 
 namespace starling::gateway::http {
 
