@@ -56,6 +56,7 @@ void Acceptor::on_request(NodeId from, Request request, Step& step) {
   begin({from, *std::move(key), std::move(request), bytes}, step);
 }
 
+/// Decides a request. One that has to wait comes here again, so all checks hold at the moment of submit().
 void Acceptor::begin(Work work, Step& step) {
   const PartitionId partition = step.partition_of(work.key);
   if (epoch_of(work.request) != step.version_of(work.key))  // it has waited
@@ -65,12 +66,15 @@ void Acceptor::begin(Work work, Step& step) {
   if (hangs && std::holds_alternative<wire::AtomicPrepare>(work.request)) return reply(work, disk_hangs(), 0, step);
   const std::uint64_t round = round_of(work.request);
   ceiling_.observe(round, step);
+  // A promise must survive a restart, and only the ceiling does.
   if (round > ceiling_.durable()) return above_ceiling_.push_back(std::move(work));
 
   auto* accept = std::get_if<wire::AtomicAccept>(&work.request);
-  if (accept != nullptr ? !may_accept(work.key.token, round, accept->reused) && !planted(Bug::accept_unguarded)
-                        : round != 0 && round <= promised(work.key.token))
-    return reply(work, std::nullopt, ceiling_.highest_round(), step);
+  // P1a for an accept. A prepare must exceed the promise, so no two proposers win one round. A read always passes.
+  const bool is_outbid = accept != nullptr
+                             ? !may_accept(work.key.token, round, accept->reused) && !planted(Bug::accept_unguarded)
+                             : round != 0 && round <= promised(work.key.token);
+  if (is_outbid) return reply(work, std::nullopt, ceiling_.highest_round(), step);
 
   storage::Command command;
   if (accept != nullptr) {
@@ -83,6 +87,7 @@ void Acceptor::begin(Work work, Step& step) {
                              .may_use_reserve = accept->may_use_reserve,
                              .flags = vote_flags(step.view.ring, partition, work.from, step.self)};
   } else if (Open& key = open(work.key.token); key.writes > 0 && !planted(Bug::prepare_overtakes_accept)) {
+    // P2c: a promise reports every proposal accepted before it, also one that is still on its way to the disk.
     return key.waiting.push_back(std::move(work));
   } else {
     for (const NodeId node : std::get<wire::AtomicPrepare>(work.request).subscribers)
@@ -104,6 +109,8 @@ void Acceptor::abstain(Work work, Error reason, Step& step) {
 }
 
 bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, Step& step) {
+  ensure(put.sibling.hlc == accept.round, "a proposal is stored under the round that P1a is checked for");
+  // The checks of begin(): any of them may have changed since this node's promise.
   if (!may_accept(put.key.token, accept.round, accept.reused) && !planted(Bug::own_accept_unguarded)) return false;
   if (accept.round > ceiling_.durable()) return false;
   if (!sync_.may_vote(put.partition, step.view) || accept.epoch != step.version_of(put.key)) return false;
@@ -119,6 +126,8 @@ void Acceptor::submit(wire::RequestId request, Work work, storage::Command comma
   ensure(round_of(work.request) <= ceiling_.durable(), "a restart keeps every promise");
   Open& key = open(work.key.token);
   work.submitted = step.view.now;
+  // P1a holds from here, before the row is read, so no lower accept gets between that read and the reply. An accept
+  // raises the promise too, and nothing lowers it, not even a failed command.
   work.promised_before = std::exchange(key.promised, std::max(key.promised, round_of(work.request)));
   ++(std::holds_alternative<wire::AtomicPrepare>(work.request) ? key.reads : key.writes);
   stored_.emplace_hint(stored_.end(), request, std::move(work));
@@ -131,13 +140,17 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
   const Work& work = done.mapped();
   Open& key = open_.at(work.key.token);
   const bool is_prepare = std::holds_alternative<wire::AtomicPrepare>(work.request);
-  --(is_prepare ? key.reads : key.writes);
+  std::uint32_t& in_storage = is_prepare ? key.reads : key.writes;
+  ensure(in_storage > 0, "a key counts its commands in storage");
+  --in_storage;
   if (!answer) {
     reply(work, answer.error(), 0, step);
   } else if (is_prepare) {
     promise(work, key, port::expect<storage::GetAnswer>(*answer), step);
   } else {
     key.stored = std::max(key.stored, round_of(work.request));
+    // P1a for a reused ballot. may_accept() saw only the open promises. A closed one has left its proposal in the row,
+    // or a successor of it, and this proposal is then not the only sibling.
     const bool outranked = std::get<wire::AtomicAccept>(work.request).reused &&
                            !port::expect<storage::MergeAnswer>(*answer).sole && !planted(Bug::reused_ballot_unguarded);
     reply(work, std::nullopt, outranked ? ceiling_.highest_round() : 0, step);
@@ -162,6 +175,7 @@ bool Acceptor::promise_if_unused(Token key, std::uint64_t round) {
 
 void Acceptor::end_write(Token token, std::uint64_t stored, Step& step) {
   Open& key = open_.at(token);
+  ensure(key.writes > 0, "end_write() follows begin_write()");
   --key.writes;
   key.stored = std::max(key.stored, stored);
   notify(token, step);
@@ -170,8 +184,11 @@ void Acceptor::end_write(Token token, std::uint64_t stored, Step& step) {
 
 void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step) {
   const auto& prepare = std::get<wire::AtomicPrepare>(work.request);
+  ensure(key.promised >= prepare.round, "a promise is in force when it is reported");
   const causal::Sibling* top = top_sibling(row.object);
   const auto [epoch, round] = top != nullptr ? ballot_of(*top) : Ballot{};
+  // The top may be a copy. It is as good as a vote if this node could accept it now, were it not for this prepare: no
+  // higher round is promised (P1a), and it is of the present version.
   const std::uint64_t others = key.promised == prepare.round ? work.promised_before : key.promised;
   const bool unchallenged = round >= std::max(others, floor()) || planted(Bug::read_ignores_promise);
   const bool current = epoch == prepare.epoch || planted(Bug::read_ignores_version);
@@ -223,6 +240,7 @@ std::uint64_t Acceptor::promised(Token key) const {
 
 Acceptor::Open& Acceptor::open(Token key) {
   if (const auto found = open_.find(key); found != open_.end()) return found->second;
+  // A dropped promise raises the floor of all keys. Refusing too much costs a retry, and never breaks P1a.
   if (open_.size() >= open_keys_max)
     std::erase_if(open_, [this](const auto& entry) {
       const bool unused = entry.second.reads + entry.second.writes == 0;
@@ -235,7 +253,9 @@ Acceptor::Open& Acceptor::open(Token key) {
 
 void Acceptor::close_if_done(Token key) {
   const auto found = open_.find(key);
+  ensure(found != open_.end(), "a key stays open until its work is done");
   const Open& state = found->second;
+  // A promise stays open until the row shows it, because a reused ballot is not checked against `closed_`.
   if (state.reads + state.writes > 0 || state.stored < state.promised) return;
   ensure(state.waiting.empty(), "a prepare waits only for a write");
   std::uint64_t& slot = closed_[key.value % closed_slots];

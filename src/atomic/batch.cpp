@@ -1,11 +1,13 @@
 #include "atomic/batch.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <span>
 
 #include "atomic/offload.hpp"
-#include "atomic/program_replies.hpp"
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
+#include "base/hash.hpp"
 #include "base/planted.hpp"
 #include "redis/effect.hpp"
 
@@ -19,6 +21,39 @@ constexpr std::uint64_t clock_spread_ms_max = 60'000;
 constexpr std::size_t retiring_receipts_max = 4096;
 /// A batch starts no further program after so many steps, about 20 ms: the node does nothing else meanwhile.
 constexpr std::uint64_t batch_steps_max = 2'000'000;
+
+// The replies of programs in their receipts. Every write of a key stores all its receipts again, so only short replies
+// and the newest long ones are kept whole. Of the others there is a hash.
+constexpr std::size_t short_reply_bytes_max = 64;
+constexpr std::size_t long_replies_bytes_max = std::size_t{16} * 1024;  ///< of one key together
+constexpr char whole_mark = 'r';
+constexpr char hash_mark = 'h';
+
+Bytes hashed(BytesView replies) { return hash_mark + encode_varint(hash64(replies)); }
+
+/// Returns the content of Receipt::reply for these replies, and reduces older ones to their hash as needed.
+Bytes store_replies(Receipts& receipts, BytesView replies) {
+  if (replies.size() > long_replies_bytes_max) return hashed(replies);
+  Bytes stored = whole_mark + Bytes(replies);
+  if (stored.size() <= short_reply_bytes_max) return stored;
+  std::vector<Receipt*> earlier;
+  for (Receipt& receipt : receipts.sessions.entries)
+    if (receipt.reply.size() > short_reply_bytes_max) earlier.push_back(&receipt);
+  std::ranges::sort(earlier, std::greater(), [](const Receipt* one) { return std::pair(one->applied_ms, one); });
+  std::size_t bytes = replies.size();
+  for (Receipt* receipt : earlier) {
+    bytes += receipt->reply.size();
+    if (bytes > long_replies_bytes_max) receipt->reply = hashed(BytesView(receipt->reply).substr(1));
+  }
+  return stored;
+}
+
+/// Returns the replies of a receipt, or nothing if it has only a hash that matches none of `known`.
+std::optional<Bytes> recall_replies(const Receipt& receipt, std::span<const Bytes> known) {
+  if (receipt.reply.starts_with(whole_mark)) return receipt.reply.substr(1);
+  const auto found = std::ranges::find(known, receipt.reply, hashed);
+  return found == known.end() ? std::nullopt : std::optional(*found);
+}
 
 const Receipt* find_receipt(const Register& state, const Job& job, const Promises& promises) {
   if (!is_write(job.operation) || planted(Bug::receipt_ignored)) return nullptr;
@@ -60,6 +95,7 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
   std::uint64_t last_sequence = state.receipts.last_sequence(operation.session);
   if (!promises.retired().empty())
     last_sequence = std::max(last_sequence, promises.retired_sequence(session_fingerprint(key, operation.session)));
+  // A session keeps only its last receipt, so that of an earlier write may have been replaced.
   if (operation.sequence < last_sequence && !planted(Bug::late_sequence_applied))
     return fail(ErrorCode::in_doubt, "its session has sent a later write since");
   if (!job.is_retry() || planted(Bug::forgotten_retry_applied)) return {};
@@ -71,6 +107,7 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
       std::min(promises.cached_ms(), age_of(forgotten_everywhere_ms(list, state.ballot.epoch)));
   const std::uint64_t remembered_ms = std::min(std::max(age_of(list.forgotten_ms), cached_ms),
                                                std::max(age_of(state.receipts.since_ms), promises.remembered_ms()));
+  // Every write of the last `remembered_ms` has its receipt in the register or at this majority.
   if (operation.retry_age_ms.value_or(0) + (view.now - job.arrived) / 1ms < remembered_ms) return {};
   if (clocks_differ(view.time))
     return fail(ErrorCode::in_doubt, std::string("its first attempt cannot be dated while ") + clocks_differ_message);
@@ -80,10 +117,12 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
 Result<> check_capacity(const Register& state, const Operation& operation, const ClusterTime& time) {
   if (overflows_queue(state, operation, time))
     return fail(ErrorCode::overloaded, "too many values wait for the key; try again");
-  if (state.retiring && (operation.queue_ms != 0 || !operation.receipts.empty() || operation.has_program() ||
-                         operation.type != ValueType::string))
+  if (!state.retiring) return {};
+  const bool exceeds_format_1 = operation.queue_ms != 0 || !operation.receipts.empty() || operation.has_program() ||
+                                operation.type != ValueType::string;
+  if (exceeds_format_1)
     return fail(ErrorCode::stale_ring, "a replica of the key has not learned that the upgrade is finished");
-  if (state.retiring && state.receipts.others.entries.size() >= retiring_receipts_max)
+  if (state.receipts.others.entries.size() >= retiring_receipts_max)
     return fail(ErrorCode::overloaded, "several nodes compete for the key; try again");
   return {};
 }
@@ -99,6 +138,7 @@ wire::AtomicResult apply(Register& state, Job& job, const Operation& effect, con
   receipt->session = state.retiring ? 0 : operation.session;
   receipt->sequence = operation.sequence;
   if (operation.has_program()) receipt->reply = store_replies(state.receipts, job.replies.back());
+  // The receipt is in the same proposal as the change, so no state is chosen with only one of them.
   state.receipts.add(*receipt);
   return result_of(state, operation, &*receipt, view.time);
 }
@@ -154,6 +194,7 @@ Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const R
 Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext& context) {
   const Operation& operation = job.operation;
   const port::View& view = context.view;
+  // At most once: a write with a receipt repeats its reply, and one without runs only after check_unapplied().
   const Receipt* earlier = find_receipt(state, job, context.promises);
   job.is_in_state = earlier != nullptr;
   job.needs_space = job.is_in_state && operation.kind != Operation::Kind::remove;
@@ -172,6 +213,7 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext
 
 bool may_change(const Register& state, Batch& batch, const BatchContext& context) {
   const ClusterTime& time = context.view.time;
+  // An expiry is chosen before it is shown. Otherwise a node with a slower clock could show the value again.
   if (state.value && time.has_passed(state.expires) && !planted(Bug::expiry_not_written)) return true;
   if (!state.value && time.latest) {         // if a clock was ahead at the removal, the row would stay
     constexpr std::uint64_t skew_ms = 5000;  // a smaller error is not worth a write
@@ -208,8 +250,10 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext&
     ensure(state.version >= version_before, "a key's version only grows");
   }
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
-  state.receipts.date(view.time, context.set_back_ms);
-  if (!state.retiring) state.receipts.trim(is_steady ? now_ms : 0);
+  date_receipts(state.receipts, view.time, context.set_back_ms);
+  // After a jump of the clock, a receipt's date does not prove that its window has ended.
+  if (!state.retiring) trim_receipts(state.receipts, is_steady ? now_ms : 0);
+  // The row of an absent key outlasts the retry window of its last write, as absent_register() assumes.
   if (!state.value) state.expires = std::min(state.receipts.last_write_ms(), now_ms) + retry_window_ms;
 }
 

@@ -39,6 +39,7 @@ std::uint64_t Ceiling::next_round(Step& step) {
 
 bool Ceiling::on_storage(wire::RequestId request, bool saved) {
   const auto save = saving_.extract(request);
+  // The bound rises only once it is on disk. Until then, the acceptor holds back the rounds above the old one.
   if (save && saved) durable_ = save.mapped();
   return !save.empty();
 }

@@ -40,6 +40,7 @@ void Handover::on_message(const wire::AtomicOutcome& outcome, Step& step) {
   if (found == held_.end()) return;
   Held& held = found->second;
   held.rewrites.erase(outcome.request);
+  // The page's dots may count as replaced only once all its keys are rewritten, so one failure fails the page.
   if (outcome.error)
     held.page.error = outcome.error;
   else if (!held.keys.empty() || !held.rewrites.empty())

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/hash.hpp"
 
 namespace starling::atomic {
@@ -74,7 +75,9 @@ std::uint64_t session_fingerprint(const ring::Key& key, std::uint64_t session) {
 }
 
 std::vector<wire::AtomicReceipt> Offloads::on_proposal(const ring::Key& key, Register& state, const ClusterTime& time) {
+  ensure(!state.retiring, "a register of format 1 has no place for a marker");
   const Epoch version = state.ballot.epoch;
+  // In another version of the partition the steps start again: its majorities need not have the receipts.
   if (auto entry = keys_.extract(key); entry && entry.mapped().version == version) {
     Offload& offload = entry.mapped();
     if (offload.stage == Stage::chosen || offload.stage == Stage::handing) {
@@ -99,6 +102,7 @@ void Offloads::on_chosen(const ring::Key& key) {
   const auto found = keys_.find(key);
   if (found == keys_.end()) return;
   Stage& stage = found->second.stage;
+  ensure(stage == Stage::proposed || stage == Stage::handing, "each step of an offload takes a proposal of its own");
   stage = stage == Stage::proposed ? Stage::chosen : Stage::handed;
 }
 

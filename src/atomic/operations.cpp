@@ -4,6 +4,7 @@
 #include <charconv>
 #include <string>
 
+#include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "base/planted.hpp"
 
@@ -26,6 +27,8 @@ std::optional<std::int64_t> sum_of(const std::optional<Bytes>& value, std::int64
 
 std::uint64_t deadline_of(const Operation& operation, const ClusterTime& time) {
   if (operation.expires != 0 || operation.ttl_ms.value_or(0) == 0) return operation.expires;
+  ensure(time.latest.has_value(), "a time to live needs the cluster's time");
+  // Deadlines are set by the latest time and pass by the earliest, so no value expires early.
   return time.latest->unix_ms + *operation.ttl_ms;
 }
 
@@ -78,6 +81,7 @@ void drop_expired_waiters(Register& state, const ClusterTime& time) {
 
 /// Adds the value to the queue, or renews its place.
 void enqueue(Register& state, const Operation& operation, const ClusterTime& time) {
+  ensure(time.latest.has_value(), "a place in the queue needs the cluster's time");
   const std::uint64_t expires = time.latest->unix_ms + place_ms(state, operation);
   auto place = std::ranges::find(state.queue, operation.value, &Waiter::value);
   if (place == state.queue.end()) {
@@ -89,6 +93,7 @@ void enqueue(Register& state, const Operation& operation, const ClusterTime& tim
 
 /// The first waiter takes the value's place in the same step, so that no other client finds the key absent.
 void remove_value(Register& state, const ClusterTime& time, std::uint64_t version_min) {
+  ensure(state.value.has_value(), "only a key that exists passes to a waiter");
   state.value.reset();
   state.type = {};
   drop_expired_waiters(state, time);
@@ -161,7 +166,8 @@ std::optional<Receipt> change(Register& state, const Operation& operation, const
   if (operation.kind == Operation::Kind::add)
     state.value = receipt.reply = std::to_string(sum_of(state.value, operation.addend).value());
   if (!operation.receipts.empty() && !planted(Bug::receipts_not_restored))
-    state.receipts.merge(decode_receipts(operation.receipts).value_or(Receipts{}));
+    state.receipts.merge(format::decode_receipts(operation.receipts).value_or(Receipts{}));
+  // A version never returns, so `if_version` cannot match a later value.
   receipt.version = state.version = std::max({state.version + 1, version_min, operation.version_min});
   return receipt;
 }

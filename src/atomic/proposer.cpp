@@ -1,3 +1,25 @@
+// The first phase of a round, up to the proposal. proposer_accept.cpp has the second, and proposer_jobs.cpp the queue.
+//
+// The rules have their names from "Paxos Made Simple" (Lamport 2001). That paper chooses one value. A register chooses
+// a series of states, each computed from an earlier one, so where the paper says "has value v", read "descends from v".
+//
+//   P1a  An acceptor accepts a proposal unless it has promised a higher ballot. Acceptor keeps this rule.
+//   P2b  If a state is chosen, every proposal that is issued with a higher ballot descends from it.
+//   P2c  For each proposal there is a majority such that (a) none of it has accepted a lower ballot, or (b) the
+//        proposal descends from the highest proposal that it has accepted with a lower ballot.
+//
+// P2c implies P2b by induction on the ballot, because that majority meets the one that chose the state. The chosen
+// states thus form one chain, which is the order of the key's writes.
+//
+// Each departure from the paper is justified where it is made:
+//
+//   Two proposers may prepare the same ballot.                     begin()
+//   The set of acceptors changes.                                  enter()
+//   One ballot carries several proposals.                          may_reuse()
+//   A promise may report a proposal that was copied, not accepted. on_promised()
+//   A read takes no ballot.                                        on_promised()
+//   Promises are in memory, and disks may forget votes.            Ceiling, Sync, advance()
+//   The acceptors delete the state of an absent key.               on_chosen()
 #include "atomic/proposer.hpp"
 
 #include <algorithm>
@@ -5,7 +27,6 @@
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
-#include "port/step.hpp"
 
 namespace starling::atomic {
 
@@ -16,8 +37,6 @@ constexpr std::size_t batch_max = 256;
 constexpr std::size_t reserve_bytes_max = 4096;
 /// An outbid proposer skips so many rounds. Otherwise a busy rival would always be ahead again.
 constexpr std::uint64_t outbid_margin = 1000;
-
-constexpr Duration phase_timeout = 1s;  ///< grows with each attempt
 
 /// An earlier attempt of a retry may be in a proposal that a read misses. Only a higher ballot rules that out.
 bool needs_both_phases(const Job& job) {
@@ -38,6 +57,7 @@ void requeue_deferred(Batch& batch, Batch& queue) {
 }  // namespace
 
 void Proposer::enter(Instance& instance, Phase phase, Step& step) {
+  // Each phase has its own request id, so a late answer never counts for another ballot or phase.
   by_request_.erase(std::exchange(instance.request, step.next_request()));
   by_request_.emplace_hint(by_request_.end(), instance.request, &instance);
   instance.phase = phase;
@@ -46,6 +66,9 @@ void Proposer::enter(Instance& instance, Phase phase, Step& step) {
   Round& round = instance.round;
   round.tally = {};
   if (phase != Phase::prepare && phase != Phase::accept) return;
+  // P2b needs any two quorums to meet. While the partition moves, a quorum is a majority of both lists, and so meets
+  // those from before and after the move. A ballot begins with the partition's version, and acceptors refuse any
+  // version but their own, so all votes of a round refer to the same lists.
   auto quorum = round.sweep && !planted(Bug::swept_by_majority) ? Tally::Quorum::all : Tally::Quorum::majority;
   if (planted(Bug::accepted_by_one_list) || (planted(Bug::prepared_by_one_list) && phase == Phase::prepare))
     quorum = Tally::Quorum::read_list;
@@ -57,10 +80,11 @@ void Proposer::enter(Instance& instance, Phase phase, Step& step) {
   }
 }
 
+/// Begins phase 1. Jobs join the batch before any row is read for them, and those that arrive later wait.
 void Proposer::begin(Instance& instance, Step& step) {
   auto& batch = instance.batch;
-  while (!instance.queue.empty() && batch.size() < batch_max && (batch.empty() || !holds_key(batch.back())))
-    batch.splice(batch.end(), instance.queue, instance.queue.begin());
+  const auto takes_more = [&] { return batch.size() < batch_max && (batch.empty() || !holds_key(batch.back())); };
+  while (!instance.queue.empty() && takes_more()) batch.splice(batch.end(), instance.queue, instance.queue.begin());
   if (batch.empty()) {
     by_request_.erase(instance.request);
     instances_.erase(instances_.find(instance.key));
@@ -73,6 +97,8 @@ void Proposer::begin(Instance& instance, Step& step) {
     return finish(instance, step);
   }
   const bool moving = step.view.ring.moving(step.partition_of(instance.key));
+  // The paper gives each proposer its own numbers. Here a rival may pick the same round, but an acceptor promises a
+  // round once, so at most one of the two wins a majority and proposes.
   instance.round = {.ballot = {step.version_of(instance.key), reads ? 0 : ceiling_.next_round(step)},
                     .sweep = batch.back().purpose == Purpose::sweep && !moving};
   enter(instance, Phase::prepare, step);
@@ -105,6 +131,7 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
 }
 
 void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step& step) {
+  // Only the first answer of an acceptor that was asked in this phase counts.
   Instance* instance = find(promise.request);
   if (instance == nullptr || instance->phase != Phase::prepare || !instance->round.tally.awaits(from)) return;
   Round& round = instance->round;
@@ -117,11 +144,14 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
   round.awaits_all |= promise.after_crash;
   const bool may_write =
       std::ranges::any_of(instance->batch, is_write, &Job::operation) || only_prepares(instance->batch);
-  if (from == step.self && round.ballot.round == 0 && may_write) return on_own_row(*instance, step);
+  if (from == step.self && round.is_read() && may_write) return on_own_row(*instance, step);
   advance(*instance, step);
 }
 
+/// Chooses between a read, a reused ballot and a new one. The own row may be stale, so no job that reads or writes is
+/// answered from it alone: each of the three still needs a majority.
 void Proposer::on_own_row(Instance& instance, Step& step) {
+  ensure(instance.round.is_read(), "a round that has a ballot keeps it");
   Round& round = instance.round;
   auto state = round.promises.top();
   const bool is_ahead = only_prepares(instance.batch);
@@ -138,13 +168,22 @@ void Proposer::on_own_row(Instance& instance, Step& step) {
   propose(instance, *state, step);
 }
 
+/// Returns whether the successor of `state`, the top of this node's row, may have the same ballot.
+///
+/// P2c holds for the successor as it did for `state`: the same majority has promised the ballot, and only this node
+/// proposes under it. If a rival has since won a higher ballot, P1a denies the successor its majority.
 bool Proposer::may_reuse(const Instance& instance, const Register& state, const Step& step) const {
   const Round& round = instance.round;
+  // This node won the ballot, from the present acceptors.
+  if (state.ballot.epoch != round.ballot.epoch || !round.promises.is_proposed_by(round.tally.bit(step.self)))
+    return false;
+  // `state` is the ballot's last proposal, or the chain would fork. Each proposal is stored here first, so that holds
+  // unless rows were lost or the node has restarted. A restart raises the acceptor's floor above the ballot.
+  if (state.ballot.round < reusable_from_ || !acceptor_.may_accept(instance.key.token, state.ballot.round, true))
+    return false;
   // Only a prepare finds the other replicas' retired receipts.
   const auto may_be_retired = [&](const Job& job) { return retired_.in_use() && job.operation.session == 0; };
-  return state.ballot.epoch == round.ballot.epoch && round.promises.is_proposed_by(round.tally.bit(step.self)) &&
-         state.ballot.round >= reusable_from_ && acceptor_.may_accept(instance.key.token, state.ballot.round, true) &&
-         !state.retiring && std::ranges::none_of(instance.batch, may_be_retired) &&
+  return !state.retiring && std::ranges::none_of(instance.batch, may_be_retired) &&
          !has_offloaded(state.receipts, step.view.time);
 }
 
@@ -155,14 +194,20 @@ void Proposer::on_rows_lost() {
 void Proposer::advance(Instance& instance, Step& step) {
   const Round& round = instance.round;
   const bool preparing = instance.phase == Phase::prepare;
-  if (preparing && round.tally.won()) {
+  ensure(preparing || instance.phase == Phase::accept, "only the two phases count votes");
+  if (round.tally.won()) {
+    if (!preparing) return on_chosen(instance, step);
+    // P2c trusts each promise to report its sender's votes. A crash may have cost the last ones, and then only a
+    // replica outside this majority has the chosen state (Sync::may_lack_votes()).
     if (round.promises.miss_proposal())
       return give_up(instance, {ErrorCode::not_ready, "a replica with a later write of the key is starting; try again"},
                      step);
     if (round.awaits_all && !round.tally.all_answered() && !has_waited_for_all(instance, step))
       return send_prepares(instance, true, step);
+    return on_promised(instance, step);
   }
-  if (round.tally.won()) return preparing ? on_promised(instance, step) : on_chosen(instance, step);
+  // A proposer may abandon a round at any time (§2.2). A proposal that it has stored may still be chosen, so the jobs
+  // remember it in Job::proposals.
   if (round.outbid && (preparing || round.tally.lost())) return retry(instance, step);
   if (round.tally.lost()) {
     const Error unreachable{ErrorCode::unavailable,
@@ -172,59 +217,88 @@ void Proposer::advance(Instance& instance, Step& step) {
   if (preparing) send_prepares(instance, round.awaits_all, step);
 }
 
+/// Ends phase 1: answers the batch from a chosen state, proposes, or starts another round.
 void Proposer::on_promised(Instance& instance, Step& step) {
   const Round& round = instance.round;
+  ensure(instance.phase == Phase::prepare && round.tally.won(), "a majority has answered the prepare");
+
+  // The senders are the majority of P2c, and `state` is the highest proposal in their rows; in case (a), an empty
+  // register. If the round has a ballot, P1a bars them from voting for a lower one, so what they reported stays true.
+  //
+  // Unlike in the paper, `state` may be a copy from repair that none of them has accepted. It was issued all the same,
+  // and none of their votes is higher, so by P2b it descends from every chosen state that those votes could show.
   auto state = round.promises.top();
   if (!state) return give_up(instance, state.error(), step);
+  // Any next round outranks `state`. That of a sweep also exceeds the key's version, see propose().
   ceiling_.observe(std::max(state->ballot.round, round.sweep ? state->version : 0), step);
-  if (only_prepares(instance.batch)) {
-    if (round.ballot.round == 0 || !outranks(round.ballot, state->ballot)) return finish(instance, step);
-    for (Job& job : std::exchange(instance.batch, {})) answer(job, step);
-    instance.phase = Phase::prepared;
-    instance.timeout = step.view.now + short_timeout;
-    return use_promises(instance, step);
-  }
+  if (only_prepares(instance.batch)) return keep_promises(instance, state->ballot, step);
+
   const bool skips_proof =
       planted(Bug::comparison_not_rewritten) && std::ranges::any_of(instance.batch, is_write, &Job::operation);
   const bool writes = (std::ranges::any_of(instance.batch, needs_both_phases) && !skips_proof) ||
                       may_change(*state, instance.batch, context_of(instance, step));
-  // Only a chosen state may be shown without a write. A later read could miss any other.
+
+  // A batch that changes nothing is a learner (§2.3), and needs no ballot. `state` is not stale: the jobs arrived
+  // before the rows were read, and each state chosen by then had a voter in this majority. But only a chosen state may
+  // be shown without a write. A later read could miss any other.
   if (!writes && (round.promises.prove_chosen(round.tally, round.ballot.epoch) || skips_proof)) {
-    const bool is_read = read_batch(*std::move(state), instance.batch, context_of(instance, step));
+    const bool is_unchanged = read_batch(*std::move(state), instance.batch, context_of(instance, step));
     requeue_deferred(instance.batch, instance.queue);
-    return is_read ? finish(instance, step) : on_promised(instance, step);
+    if (is_unchanged) return finish(instance, step);
+    return on_promised(instance, step);  // a program writes after all, and may_change() now knows it
   }
+
+  // The batch writes, or `state` is not known to be chosen. A peek leaves both cases to the key's usual proposer.
   reject(instance.batch, {ErrorCode::unavailable, "the key is being written"}, step,
          [](const Job& job) { return job.purpose == Purpose::peek; });
   if (instance.batch.empty()) return finish(instance, step);
   instance.needs_ballot = true;
-  if (!writes && !round.tally.all_answered() && (round.ballot.round == 0 || instance.attempts == 0)) {
+  const bool may_find_proof = !writes && !round.tally.all_answered();
+  if (may_find_proof && (round.is_read() || instance.attempts == 0)) {
     instance.timeout = std::min(instance.timeout, step.view.now + short_timeout);
     return send_prepares(instance, true, step);  // another replica may have the missing vote
   }
-  if (round.ballot.round == 0) return begin(instance, step);
-  // Repair can bring a proposal whose round none of these has promised.
-  outranks(round.ballot, state->ballot) ? propose(instance, *state, step) : retry(instance, step);
+
+  // P2c needs promises, and a read has none.
+  if (round.is_read()) return begin(instance, step);
+  // P2c builds on a lower ballot. Repair can bring a proposal whose round none of these has promised.
+  if (!outranks(round.ballot, state->ballot)) return retry(instance, step);
+  propose(instance, *state, step);
+}
+
+/// Ends a prepare that ran ahead of its write. Phase 1 does not depend on the value, so any write may use it (§3).
+void Proposer::keep_promises(Instance& instance, Ballot top, Step& step) {
+  // P2c, as at the end of on_promised().
+  if (instance.round.is_read() || !outranks(instance.round.ballot, top)) return finish(instance, step);
+  for (Job& job : std::exchange(instance.batch, {})) answer(job, step);
+  instance.phase = Phase::prepared;
+  instance.timeout = step.view.now + short_timeout;
+  use_promises(instance, step);
 }
 
 /// The promises are older than the queued jobs. A majority's accept shows that they still hold; a read would not.
 void Proposer::use_promises(Instance& instance, Step& step) {
+  ensure(instance.phase == Phase::prepared && instance.batch.empty(), "kept promises serve one proposal");
   if (instance.queue.empty()) return;
   const auto is_new_write = [](const Job& job) { return job.operation.session != 0 && !needs_both_phases(job); };
   Register state = instance.round.promises.top().value();
-  if (instance.round.ballot.epoch != step.version_of(instance.key) || instance.queue.size() > batch_max ||
-      !std::ranges::all_of(instance.queue, is_new_write) || has_offloaded(state.receipts, step.view.time) ||
-      !may_change(state, instance.queue, context_of(instance, step)))
+  if (instance.round.ballot.epoch != step.version_of(instance.key) || instance.queue.size() > batch_max)
+    return finish(instance, step);
+  // The prepare did not ask for these jobs' receipts, so none of them may be outside the register.
+  const bool has_all_receipts =
+      std::ranges::all_of(instance.queue, is_new_write) && !has_offloaded(state.receipts, step.view.time);
+  if (!has_all_receipts || !may_change(state, instance.queue, context_of(instance, step)))
     return finish(instance, step);
   instance.batch.swap(instance.queue);
   propose(instance, state, step);
 }
 
-/// Paxos Made Simple, P2c: `state` is the highest proposal below this one that a majority can have accepted.
+/// Begins phase 2. P2c: `state` is the highest proposal below this one that a majority can have accepted.
 void Proposer::propose(Instance& instance, Register& state, Step& step) {
   Round& round = instance.round;
   ensure(round.reused ? round.ballot == state.ballot : round.tally.won() && outranks(round.ballot, state.ballot),
          "a proposal follows the promises of a majority, or its own predecessor");
+  // Where the paper proposes `state` itself, CASPaxos proposes a function of it. Results wait for on_chosen().
   run_batch(state, round.ballot, instance.batch, context_of(instance, step), clock_.is_steady());
   requeue_deferred(instance.batch, instance.queue);
   reject(instance.batch, {}, step, [](const Job& job) { return !job.result; });
@@ -241,100 +315,23 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
                   hand_over(instance, state, step),
                   may_use_reserve,
                   round.reused};
+  // The put replaces only the proposals that this round has seen. A rival's later one stays beside it as a sibling.
   storage::Put put{.partition = step.partition_of(instance.key),
                    .key = instance.key,
                    .context = round.promises.context(),
                    .sibling = to_sibling(state, step.view.ring.policy().compresses(instance.key.bucket()), &written_),
                    .may_use_reserve = may_use_reserve};
+  // P1a binds this node's acceptor too, which may have promised a rival's ballot meanwhile.
   if (!acceptor_.accept_own(round.accept, std::move(put), step)) return retry(instance, step);
   step.out.notice(port::NoticeKind::atomic_proposed);
   for (Job& job : instance.batch) job.proposals += job.is_in_state ? 1 : 0;
   round.sweep &= may_be_swept(state, step.view.time) && clock_.is_steady();
-  round.erases = round.sweep && state.version <= round.ballot.round &&
-                 (!state.retiring || state.retiring == state.receipts.others.entries.size());
-}
-
-std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, Register& state, const Step& step) {
-  const auto has_cache = [&](NodeId node) {
-    return node == step.self || step.view.peers.supports(node, ring::Feature::receipt_cache);
+  // Without the row, only the round keeps the key's next version above this one (initial_version()), and only the
+  // acceptors keep the receipts of format 1.
+  const auto has_retired_all = [&] {
+    return !state.retiring || state.retiring == state.receipts.others.entries.size();
   };
-  if (!state.retiring && !retired_.in_use() && state.receipts.size() > receipts_kept &&
-      std::ranges::all_of(instance.round.tally.voters(), has_cache))
-    return offloads_.on_proposal(instance.key, state, step.view.time);
-  offloads_.cancel(instance.key);
-  return retiring_receipts(state);
-}
-
-void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
-  wire::AtomicAccept accept = instance.round.accept;
-  accept.object = std::move(object);
-  instance.reservations = {};
-  instance.timeout = instance.timeout + (step.view.now - instance.since);  // the others' time begins now
-  Tally& tally = instance.round.tally;
-  for (const NodeId node : tally.voters()) {
-    if (node == step.self || !tally.unasked(node)) continue;
-    if (step.view.flow != nullptr && step.view.flow->lags(node, step.view.now) && tally.can_miss(node)) {
-      tally.vote(node, false);  // anti-entropy brings it the proposal
-      continue;
-    }
-    tally.ask(node);
-    step.send(node, accept);
-  }
-}
-
-void Proposer::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
-  Instance* instance = find(request);
-  if (instance == nullptr) return;
-  if (!answer) {
-    if (instance->phase == Phase::accept && answer.error().code != ErrorCode::storage_failed)
-      for (Job& job : instance->batch) job.proposals -= job.is_in_state ? 1 : 0;
-    return give_up(*instance, answer.error(), step);
-  }
-  auto& put = port::expect<storage::PutAnswer>(*answer);
-  if (instance->phase == Phase::erase) {  // anti-entropy makes up for a lost message
-    const PartitionId partition = step.partition_of(instance->key);
-    for (const NodeId node : step.view.ring.owners(partition))
-      if (node != step.self)
-        step.send(
-            node,
-            wire::MergeRequest{
-                {}, instance->round.ballot.epoch, partition, instance->key.bytes, put.object, phase_timeout, true});
-    step.out.notice(port::NoticeKind::atomic_swept);
-    ++swept_;
-    return finish(*instance, step);
-  }
-  send_accepts(*instance, std::move(put.object), step);
-  instance->round.dot = put.dot;
-  instance->round.tally.vote(step.self, true);
-  advance(*instance, step);
-}
-
-void Proposer::on_message(NodeId from, const wire::AtomicAccepted& accepted, Step& step) {
-  reusable_from_ = std::max(reusable_from_, accepted.floor);  // or that replica would miss every write
-  Instance* instance = find(accepted.request);
-  if (instance == nullptr || instance->phase != Phase::accept || !instance->round.tally.awaits(from)) return;
-  if (accepted.error || accepted.outbid != 0) return on_refusal(*instance, from, accepted.error, accepted.outbid, step);
-  instance->round.tally.vote(from, true);
-  advance(*instance, step);
-}
-
-void Proposer::on_chosen(Instance& instance, Step& step) {
-  const Round& round = instance.round;
-  ensure(round.tally.agreed(step.self), "a proposal is on its proposer's disk before it is on any other");
-  offloads_.on_chosen(instance.key);
-  const PartitionId partition = step.partition_of(instance.key);
-  for (const NodeId node : round.tally.voters())
-    if (node != step.self && round.tally.agreed(node))
-      sync_.witness(node, round.ballot.epoch, {partition, round.dot.actor, round.dot.n});
-  if (!round.sweep || !instance.queue.empty()) return finish(instance, step);
-  if (!round.erases) return retry(instance, step);  // the next round exceeds the version
-  enter(instance, Phase::erase, step);
-  storage::Put erase{.partition = partition,
-                     .key = instance.key,
-                     .context = round.promises.context(),
-                     .sibling = {.tombstone = true, .hlc = round.ballot.round, .request = ceiling_.next_round(step)}};
-  erase.context.advance(round.dot);
-  step.store(instance.request, std::move(erase));
+  round.erases = round.sweep && state.version <= round.ballot.round && has_retired_all();
 }
 
 void Proposer::on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid,

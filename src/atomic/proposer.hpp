@@ -52,11 +52,20 @@ class Proposer {
   std::uint64_t swept() const { return swept_; }
 
  private:
+  static constexpr Duration phase_timeout = 1s;  ///< grows with each attempt
   /// How long a phase still waits after it was outbid, for more than a majority, or for a sweep that delays clients.
   static constexpr Duration short_timeout = 50ms;
 
   using Selection = std::function<bool(const Job&)>;
-  enum class Phase : std::uint8_t { backoff, waiting, prepare, prepared, accept, erase, held };
+  enum class Phase : std::uint8_t {
+    backoff,   ///< pauses after failed rounds
+    waiting,   ///< at a gate
+    prepare,   ///< phase 1, or a read
+    prepared,  ///< keeps its promises for a write that is about to arrive
+    accept,    ///< phase 2
+    erase,     ///< stores the tombstone that ends a sweep
+    held,      ///< waits for the remove that follows a get with `queue_ms`
+  };
   struct Round {
     Ballot ballot{};  ///< round 0: a read
     bool sweep{};
@@ -70,6 +79,8 @@ class Proposer {
     Duration own_read{};  ///< how long this node's promise took
     bool outbid{};
     bool awaits_all{};  ///< a promise has come from a replica that may lack votes
+
+    bool is_read() const { return ballot.round == 0; }
   };
   /// The work on one key.
   struct Instance {
@@ -94,9 +105,11 @@ class Proposer {
   void advance(Instance& instance, Step& step);
   void on_own_row(Instance& instance, Step& step);
   void on_promised(Instance& instance, Step& step);
+  void keep_promises(Instance& instance, Ballot top, Step& step);
   void use_promises(Instance& instance, Step& step);
   void propose(Instance& instance, Register& state, Step& step);
   void on_chosen(Instance& instance, Step& step);
+  void on_erased(Instance& instance, const Bytes& tombstone, Step& step);
   void on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid, Step& step);
   void finish(Instance& instance, Step& step);
   void retry(Instance& instance, Step& step);

@@ -1,8 +1,9 @@
-// The functions of Proposer that queue, retry and answer jobs. The rounds are in proposer.cpp.
+// The functions of Proposer that queue, retry and answer jobs. The rounds begin in proposer.cpp.
 #include <algorithm>
 #include <utility>
 
 #include "atomic/proposer.hpp"
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 
 namespace starling::atomic {
@@ -96,6 +97,7 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
 }
 
 void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
+  ensure(step.view.flow != nullptr, "only flow control sheds a batch");
   const bool hangs = step.view.flow->disk().window.is_stalled(step.view.now);
   reject(instance.batch, hangs ? disk_hangs() : overload, step, [](const Job&) { return true; });
 }
@@ -144,18 +146,24 @@ void Proposer::reject(Batch& jobs, const Error& error, Step& step, const Selecti
 
 void Proposer::answer(Job& job, Step& step) {
   budget_.release(job.bytes);
-  if (is_of_sweep(job.purpose)) return void(--sweeps_);
+  if (is_of_sweep(job.purpose)) {
+    ensure(sweeps_ > 0, "a sweep ends once");
+    --sweeps_;
+    return;
+  }
   if (job.result) {
     wire::AtomicOutcome outcome{job.request, std::nullopt, *std::move(job.result)};
     if (job.from == step.self || is_write(job.operation)) return step.send(job.from, std::move(outcome));
     return flow::send_reply(job.from, std::move(outcome), job.deadline, step.out);
   }
   Error& error = job.result.error();
+  // A refusal promises that the write has no effect. But any later round may build on a stored proposal (P2c).
   if (job.proposals > 0 && error.code == ErrorCode::overloaded) error.message = "its replicas are overloaded";
   if (job.proposals > 0) error.code = ErrorCode::in_doubt;
   step.send(job.from, wire::AtomicOutcome{job.request, std::move(error)});
 }
 
+/// Answers the batch, and turns to the queue. Any results must come from a chosen state.
 void Proposer::finish(Instance& instance, Step& step) {
   std::uint64_t hold_ms = 0;
   for (Job& job : std::exchange(instance.batch, {})) {
@@ -188,7 +196,8 @@ void Proposer::give_up(Instance& instance, const Error& error, Step& step) {
   else
     reject(instance.batch, error, step,
            [&](const Job& job) { return job.proposals == 0 || !is_transient(error.code); });
-  instance.batch.empty() ? finish(instance, step) : retry(instance, step);
+  if (instance.batch.empty()) return finish(instance, step);
+  retry(instance, step);
 }
 
 void Proposer::on_peer_lost(NodeId peer, Step& step) {
@@ -201,7 +210,8 @@ void Proposer::on_peer_lost(NodeId peer, Step& step) {
 
 bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
   const Tally& tally = round.tally;
-  if (step.view.flow == nullptr || round.sweep || round.outbid || tally.won()) return false;
+  const bool is_undecided = !round.outbid && !tally.won();
+  if (step.view.flow == nullptr || round.sweep || !is_undecided) return false;
   if (planted(Bug::round_sent_twice)) return false;
   if (!tally.agreed(step.self))
     return !step.view.flow->disk().window.is_stalled(step.view.now) && tally.unasked(step.self);
@@ -210,6 +220,7 @@ bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
   });
 }
 
+/// Timeouts serve only progress: none of them takes the place of a majority's votes.
 void Proposer::poll(Step& step) {
   const Instant now = step.view.now;
   const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};

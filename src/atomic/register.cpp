@@ -22,7 +22,7 @@ Bytes encode_receipts_and_queue(const Register& state) {
 
 bool decode_receipts_and_queue(BytesView bytes, Register& state) {
   ByteReader in(bytes);
-  state.receipts = read_receipts(in);
+  state.receipts = format::read_receipts(in);
   while (!in.finished() && !in.failed()) state.queue.push_back({Bytes(in.sized_bytes()), in.varint()});
   return in.finished();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/ensure.hpp"
 #include "storage/transient_records.hpp"
 
 namespace starling::atomic {
@@ -48,6 +49,7 @@ std::vector<wire::AtomicReceipt> retiring_receipts(const Register& state) {
 
 void retire_receipts(Register& state, std::size_t kept) {
   auto& receipts = state.receipts.others.entries;
+  ensure(state.retiring <= receipts.size(), "the retiring receipts are still in the register");
   receipts.erase(receipts.begin(), receipts.begin() + static_cast<std::ptrdiff_t>(state.retiring.value_or(0)));
   state.retiring = receipts.size() >= 2 * kept ? receipts.size() - kept : 0;
 }
@@ -141,9 +143,9 @@ void RetiredReceipts::hand_to_fetchers(Step& step) {
   for (const PartitionId partition : ring.moving_partitions()) {
     if (!ring.owns(step.self, partition)) continue;
     for (const NodeId node : ring.fetchers(partition)) {
-      if (node == step.self || !step.reachable(node) || !step.view.peers.supports(node, ring::Feature::receipt_cache) ||
-          std::exchange(handed_to_[node], ring.epoch()) == ring.epoch())
-        continue;
+      const bool can_take =
+          node != step.self && step.reachable(node) && step.view.peers.supports(node, ring::Feature::receipt_cache);
+      if (!can_take || std::exchange(handed_to_[node], ring.epoch()) == ring.epoch()) continue;
       wire::AtomicReceipts page;
       for (const auto& [fingerprint, cached] : receipts_) {
         if (cached.receipt.reply) page.receipts.push_back(cached.receipt);
@@ -166,6 +168,7 @@ void RetiredReceipts::add(std::span<const wire::AtomicReceipt> receipts, Instant
 
 void RetiredReceipts::evict_oldest() {
   const auto [arrived, fingerprint] = arrivals_.front();
+  // The node stops vouching for the receipt's time, so a retry that would need it ends in doubt.
   stored_since_ms_ = undated;
   complete_since_ = arrived;
   if (const auto found = receipts_.find(fingerprint); found != receipts_.end() && found->second.arrived == arrived)

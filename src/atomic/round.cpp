@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "atomic/retired_receipts.hpp"
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
@@ -52,6 +53,7 @@ bool Tally::choose(std::uint32_t votes) const {
 }
 
 Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender) {
+  ensure(sender != 0, "only a voter promises");
   auto row = causal::decode_filled_object(promise.object);
   if (!row) return std::unexpected(std::move(row.error()));
   const std::uint64_t digest = causal::digest(*row);
@@ -62,6 +64,7 @@ Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender)
   for (const causal::Sibling& copy : row->siblings)
     flags_.emplace_back(copy.dot, copy.flags | (planted(Bug::copy_counted_as_vote) ? sender << voters_shift : 0));
   for (const wire::AtomicReceipt& receipt : promise.receipts) retired_.add(from_wire(receipt));
+  // A receipt may be at just one of this majority, so the shortest memory counts.
   remembered_ms_ = std::min(remembered_ms_, promise.remembered_ms);
   cached_ms_ = std::min(cached_ms_, promise.cached_ms);
 
@@ -111,8 +114,10 @@ std::uint32_t Promises::flags_of(causal::Dot proposal) const {
 
 /// A later value that is chosen would be at one of this majority. So the top is the key's value whatever was promised.
 bool Promises::prove_chosen(const Tally& tally, Epoch version) const {
+  ensure(own_digest_.has_value(), "a proof rests on rows that were read");
   const causal::Sibling* top = top_sibling(joined_);
   if (settled_ || top == nullptr || row_lost_) return settled_;
+  // Holding a copy is no vote, so only recorded voters count. Their bits mean nothing in another version's lists.
   const std::uint32_t flags = flags_of(top->dot);
   return (flags & chosen_flag) != 0 || (ballot_of(*top).epoch == version && tally.choose(flags >> voters_shift));
 }

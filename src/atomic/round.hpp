@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "atomic/register.hpp"
+#include "base/ensure.hpp"
 #include "ring/ring.hpp"
 
 namespace starling::atomic {
@@ -28,7 +29,10 @@ class Tally {
 
   const std::vector<NodeId>& voters() const { return voters_; }
   void ask(NodeId node) { asked_ |= bit(node); }
-  void vote(NodeId node, bool yes) { (yes ? yes_ : no_) |= bit(node); }
+  void vote(NodeId node, bool yes) {
+    (yes ? yes_ : no_) |= bit(node);
+    ensure((yes_ & no_) == 0, "a vote is never changed");
+  }
 
   bool unasked(NodeId node) const { return (bit(node) & ~(asked_ | no_)) != 0; }
   bool awaits(NodeId node) const { return (bit(node) & asked_ & ~(yes_ | no_)) != 0; }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "atomic/operations.hpp"
+#include "base/ensure.hpp"
 #include "flow/control.hpp"
 #include "flow/work.hpp"
 #include "redis/encoding/collection.hpp"
@@ -75,7 +76,7 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
       (operation.queue_ms != 0 && operation.value.size() > wire::atomic_queued_bytes_max))
     return fail(ErrorCode::invalid, fmt::format("queue_ms is at most {}, and its value has at most {} bytes",
                                                 wire::atomic_queue_ms_max, wire::atomic_queued_bytes_max));
-  if (!operation.receipts.empty() && !decode_receipts(operation.receipts))
+  if (!operation.receipts.empty() && !format::decode_receipts(operation.receipts))
     return fail(ErrorCode::invalid, "the receipts are not those of a backup");
   if (!redis::is_canonical(operation.type, operation.value) ||
       (operation.type != ValueType::string && operation.queue_ms != 0))
@@ -106,6 +107,7 @@ void Router::on_client(port::ClientToken client, port::AtomicRequest request, St
   if (!admitted) return step.out.answer(client, port::Failure{std::move(admitted.error()), {}});
   const Instant deadline = step.view.now + *request.timeout;
   const bool lacks_id = is_write(request.operation) && request.operation.request_id == 0;
+  // The router itself may send a write twice. The id lets the second proposer find the first one's receipt.
   if (lacks_id) assign_session(request.operation);
   const bool peeks = request.operation.kind == Operation::Kind::query && !step.view.has_slow_disk(step.self) &&
                      std::ranges::count(step.view.ring.preference_list(step.partition_of(request.key)), step.self) > 0;
@@ -113,6 +115,8 @@ void Router::on_client(port::ClientToken client, port::AtomicRequest request, St
 }
 
 void Router::assign_session(Operation& operation) {
+  ensure(operation.request_id == 0, "a client's request id is never replaced");
+  // A session has one write at a time, since a register keeps only its last receipt. answer() frees it again.
   if (idle_sessions_.empty()) idle_sessions_.push_back({random_.nonzero()});
   operation.request_id = random_.nonzero();
   operation.session = idle_sessions_.back().id;
@@ -144,9 +148,11 @@ void Router::forward(Route route, Step& step) {
   if (route.proposer) {
     if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
     Operation operation = route.request.operation;
+    // A write that may have another attempt carries its age, so that the proposer checks how far its receipts reach.
+    const bool client_may_have_retried = route.was_held && waited >= 1s && !route.has_own_session;
     if (operation.retry_age_ms)
       *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
-    else if (route.may_be_applied() || (route.was_held && waited >= 1s && !route.has_own_session))
+    else if (route.may_be_applied() || client_may_have_retried)
       operation.retry_age_ms = waited / 1ms;
     // The proposer gives up first, since only it can tell that a write had no effect.
     step.send(route.proposer, wire::AtomicForward{route.id, step.version_of(key), key.bytes, std::move(operation),
@@ -162,12 +168,14 @@ void Router::forward(Route route, Step& step) {
 }
 
 void Router::hold(Route route, flow::Gate& gate, Step& step) {
+  ensure(!route.was_held, "a router holds a write once at most");
   const auto then = [this, request = route.id](const Result<>& turn, const port::View& view, port::Outbox& out) {
     run_later(view, out, [&](Step& later) {
       auto held = routes_.extract(request);
       if (!held) return;
       held.mapped().is_held = false;
-      turn ? forward(std::move(held.mapped()), later) : on_failure(std::move(held.mapped()), turn.error(), later);
+      if (!turn) return on_failure(std::move(held.mapped()), turn.error(), later);
+      forward(std::move(held.mapped()), later);
     });
   };
   step.view.flow->hold(gate, {flow::write_overhead + bytes_of(route.request), then},
@@ -189,6 +197,7 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
   }
   Route route = std::move(routes_.extract(found).mapped());
   if (outcome.error) return on_failure(std::move(route), *std::move(outcome.error), step);
+  // "Not applied" is no answer while an abandoned attempt could still apply the write.
   if (route.unanswered > 0 && !is_final(route.request.operation, outcome.result))
     return refuse(route, {ErrorCode::in_doubt, no_answer}, step);
   answer(route, std::move(outcome.result), step);
@@ -196,8 +205,10 @@ void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
 
 void Router::on_failure(Route route, Error error, Step& step) {
   route.in_doubt |= error.code == ErrorCode::in_doubt;
-  if (const NodeId slow = route.slow_proposer;
-      error.code == ErrorCode::overloaded && slow && (route.may_be_applied() || !seems_down(slow, step.view))) {
+  const auto is_worth_awaiting = [&](NodeId slow) {
+    return slow && (route.may_be_applied() || !seems_down(slow, step.view));
+  };
+  if (error.code == ErrorCode::overloaded && is_worth_awaiting(route.slow_proposer)) {
     route.proposer = route.take_slow_proposer();
     return wait(std::move(route));
   }
@@ -226,8 +237,8 @@ void Router::on_peer_lost(NodeId peer, Step& step) {
 
 bool Router::should_move(const Route& route, Step& step) {
   const port::View& view = step.view;
-  if (view.now < route.since + failover_delay || view.now >= route.deadline || !route.proposer || !route.tried.empty())
-    return false;
+  const bool is_at_first_proposer = route.proposer && route.tried.empty();
+  if (view.now < route.since + failover_delay || view.now >= route.deadline || !is_at_first_proposer) return false;
   const NodeId next = choose_proposer(route.request.key, {route.proposer}, step);
   if (!next) return false;
   if (seems_down(route.proposer, view))
@@ -262,6 +273,7 @@ void Router::poll(Step& step) {
 }
 
 void Router::refuse(const Route& route, Error error, Step& step) {
+  // Any error but `in_doubt` tells the client that the write has no effect.
   if (route.may_be_applied()) {
     step.out.notice(port::NoticeKind::write_in_doubt);
     if (error.code == ErrorCode::overloaded) error.message = "its replicas are overloaded";

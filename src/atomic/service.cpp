@@ -38,6 +38,7 @@ struct Service::Roles {
     clock.observe(view);
     if (sync.has_lost_data()) retired.on_data_lost();
     reaction(step);
+    // Messages to this node wait until the reaction has ended, so none finds a role in the middle of a change.
     do {
       for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
       watches.poll(step);
@@ -119,6 +120,7 @@ void Service::on_storage(std::uint64_t number, Result<storage::Answer> answer, c
   roles_->run(view, out, [&](Step& step) {
     if (roles_->ceiling.on_storage(request, answer.has_value())) return roles_->acceptor.on_ceiling(answer, step);
     roles_->sync.on_storage(request, answer, step);
+    // The acceptor records its vote for an own proposal before the proposer counts it.
     roles_->acceptor.on_storage(request, answer, step);
     roles_->proposer.on_storage(request, answer, step);
   });

@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "port/outbox.hpp"
 #include "port/peers.hpp"
 
@@ -58,6 +59,7 @@ class Budget {
     return {};
   }
   void release(std::size_t bytes) {
+    ensure(requests_ > 0 && bytes <= bytes_, "a request is answered once");
     --requests_;
     bytes_ -= bytes;
   }

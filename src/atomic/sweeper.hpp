@@ -9,7 +9,7 @@
 
 namespace starling::atomic {
 
-/// The Paxos rules for a batch of expired keys (node/expiry_batch.hpp). Lives for one reaction.
+/// The Paxos rules for a batch of expired keys (expiry/batch.hpp). Lives for one reaction.
 ///
 /// The keys share one round. All replicas promise it and then show equal rows, which is a prepare phase. Each key then
 /// gets one write: an absent value in place of an expired one, or a tombstone in place of an absent one. No client

@@ -96,6 +96,7 @@ void Sync::on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& ste
   heard_.insert(from);
   const ring::Ring& ring = step.view.ring;
   const auto owns = [&](PartitionId one) { return one.value < ring.partitions() && ring.owns(step.self, one); };
+  // P1a without the own ceiling: a round that won a majority is known to the others in that majority.
   if (!planted(Bug::ceiling_not_fetched) && !planted(Bug::ceiling_forgotten)) floor_ = std::max(floor_, reply.round);
   if (const auto& vote = reply.last_vote; vote && owns(vote->partition))
     step.store(*lookups_.insert(step.next_request()).first,
@@ -105,12 +106,14 @@ void Sync::on_message(NodeId from, const wire::AtomicSyncReply& reply, Step& ste
 
 void Sync::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
   if (lookups_.erase(request) == 0) return;
+  // The peer has seen our vote for a dot. If our disk has not got as far as that dot, it was rolled back.
   rolled_back_ |= answer && port::expect<storage::CheckActorsAnswer>(*answer).ahead.empty();
   poll(step);
 }
 
 Result<> Sync::may_vote(PartitionId partition, const port::View& view) const {
   const ring::Ring& ring = view.ring;
+  // Admission gives the partition a new version, which ends every round that could count a forgotten vote.
   if (!view.admitted && !planted(Bug::voted_before_admission))
     return fail(ErrorCode::not_ready, "a replica of the key has lost data, and must not vote yet: see 'kvcli status'");
   if (!started_ || !lookups_.empty()) return fail(ErrorCode::not_ready, "a replica of the key is starting; try again");

@@ -29,6 +29,7 @@ void Watches::on_read(const ring::Key& key, const port::ClientReply& reply, Step
   const Instant now = step.view.now;
   const auto* state = std::get_if<port::AtomicReply>(&reply);
   Schedule::Read read{reply, state != nullptr ? state->value.size() : 0};
+  // No replica signals that a deadline has passed, so the watch reads again by then.
   if (state != nullptr && state->expires != 0)
     read.next =
         now + std::chrono::milliseconds(std::min<std::uint64_t>(state->expires - state->now_ms, timeout_max / 1ms));

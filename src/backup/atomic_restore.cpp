@@ -21,8 +21,8 @@ std::uint64_t mark_of(const RestoreRule& rule, std::uint64_t saved_version) {
 
 /// Returns the saved version that a restore from the rule's source has written, unless the key was written since.
 std::optional<std::uint64_t> restored_version(const RestoreRule& rule, const api::AtomicItem& current) {
-  const auto receipts = atomic::decode_receipts(current.receipts).value_or(atomic::Receipts());
-  for (const atomic::Receipt& receipt : receipts.sessions.entries)
+  const auto receipts = format::decode_receipts(current.receipts).value_or(format::Receipts());
+  for (const format::Receipt& receipt : receipts.sessions.entries)
     if (receipt.version == current.version && receipt.sequence >> version_bits == mark_of(rule, 0) >> version_bits)
       return receipt.sequence - mark_of(rule, 0);
   return std::nullopt;
@@ -44,7 +44,8 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
     api::Backup(environment.client, 0)
         .get_atomic(saved, environment.write_options().timeout,
                     [self = shared_from_this()](const api::Result<api::AtomicWritten>& current) {
-                      current ? self->apply(*current) : self->done(current.error());
+                      if (!current) return self->done(current.error());
+                      self->apply(*current);
                     });
   }
 
@@ -105,7 +106,8 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
     api::Backup(environment.client, 0)
         .inspect_atomic(saved, environment.write_options().timeout,
                         [self = shared_from_this(), then](const api::Result<api::AtomicItem>& now) {
-                          now ? then(*self, *now) : self->done(now.error());
+                          if (!now) return self->done(now.error());
+                          then(*self, *now);
                         });
   }
 
@@ -127,7 +129,10 @@ struct AtomicRestore : std::enable_shared_from_this<AtomicRestore> {
         .numbered(options.keep_ttl ? 0 : mark_of(rule, item.version))  // keep() writes the cluster's own value
         .put_atomic(item, options, [self = shared_from_this(), fate](const api::Result<api::AtomicWritten>& written) {
           if (!written) return self->fail(written.error());
-          written->applied ? self->finish(fate) : self->apply(*written);
+          if (written->applied)
+            self->finish(fate);
+          else
+            self->apply(*written);
         });
   }
 

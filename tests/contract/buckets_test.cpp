@@ -46,7 +46,7 @@ Sibling proposal(std::uint64_t epoch, std::uint64_t round, std::optional<Bytes> 
   return atomic::to_sibling({.ballot = {Epoch{epoch}, round},
                              .version = 7,
                              .value = std::move(content),
-                             .receipts = {.others = {std::vector<atomic::Receipt>(receipts, {1, 300, "-1"})}},
+                             .receipts = {.others = {std::vector<format::Receipt>(receipts, {1, 300, "-1"})}},
                              .retiring = round % 2 == 0 ? std::optional(0) : std::nullopt});  // both formats
 }
 
