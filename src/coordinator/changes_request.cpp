@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 
 namespace starling::coordinator {
@@ -46,6 +47,7 @@ Progress ChangesRequest::continue_survey(Step& step) {
   std::size_t awaited = 0;
   for (std::uint32_t place = 0; place < asking.replicas().size(); ++place)
     awaited += asking.awaited(asking.replicas()[place]) ? 1 : 0;
+  ensure(survey_->replicas + awaited <= asking.replicas().size(), "a survey counts each replica once");
   const bool can_tell = awaited > 0 && survey_->replicas + awaited == asking.replicas().size();
   if (!can_tell || survey_->held.covers(position().known)) return end_survey(step);
   step.wake_after(step.ttl() / 4);
@@ -55,6 +57,7 @@ Progress ChangesRequest::continue_survey(Step& step) {
 Progress ChangesRequest::on_late(Step& step) { return survey_ ? end_survey(step) : ItemReader::on_late(step); }
 
 Progress ChangesRequest::end_survey(Step& step) {
+  ensure(survey_ != nullptr, "a survey ends once");
   Survey survey = std::move(*std::exchange(survey_, {}));
   if (auto valid = check_position(survey, step); !valid) return give_up(std::move(valid.error()), step);
   if (request().from_now) return start_from_now(survey.pages, step);
@@ -133,6 +136,8 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
   for (const Bytes& name : found_.names) {
     if (!found_.reached.empty() && name > found_.reached) break;
     if (budget_.full()) {
+      // The position never passes an item that was not delivered.
+      ensure(!items.empty(), "only this reply's items spend its budget");
       found_.reached = items.back().key;
       break;
     }
@@ -159,6 +164,7 @@ Progress ChangesRequest::end_page(std::vector<port::ScanReply::Item> items, Step
     return answer(reply_with(std::move(items), !ends_pass || !is_current, step), step);
   }
   began_pass_ |= ends_pass;
+  // A watch sleeps only after a whole pass in this read has found nothing. A later write then signals it.
   const bool is_unchanged = ends_pass && std::exchange(is_quiet_, true);
   if (!is_unchanged && !budget_.is_late(step)) return Progress::next_stage;
   port::ScanReply reply = reply_with({}, !is_unchanged, step);  // a long walk gives the other watches a turn

@@ -44,6 +44,7 @@ Progress CollectionsRequest::take(NodeId from, const Result<storage::ScanAnswer>
     for (const storage::ScannedRow& row : page->rows)
       if (const auto item = ring::split_item(row.key.bytes)) prefixes_.emplace(item->prefix);
   }
+  // A collection may be in any partition, so the listing needs R replicas of each.
   for (std::uint32_t index = 0; index < step.view.ring.partitions(); ++index) {
     const PartitionId partition{static_cast<std::uint16_t>(index)};
     const auto list = step.view.ring.preference_list(partition);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
@@ -47,6 +48,7 @@ InformedWrite::InformedWrite(Requester requester, Intent intent, port::QuorumLev
 }
 
 Progress InformedWrite::begin(Step& step) {
+  ensure(!is_decided(), "a decided write does not read again");
   if (!began_) began_ = step.view.now;
   const auto latest = step.view.time.latest;
   if (!latest && (ttl_ms_ != 0 || std::holds_alternative<Touch>(intent_))) {
@@ -65,8 +67,10 @@ Progress InformedWrite::begin(Step& step) {
 
 Progress InformedWrite::on_read(Read::Outcome outcome, Step& step) {
   if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
+  // A refusal says that the write has no effect. Once a read has left that open, a failure is in doubt.
   if (!*outcome && witnesses_needed_ != 0) return doubt(step);
   if (!*outcome) return give_up(std::move(outcome->error()), step);
+  // A write takes effect once. Deciding it again could replace values that were written after its first attempt.
   if (read_.found_attempt() && !planted(Bug::late_overwrite_applied)) return repeat(**outcome, step);
   if (write_id_ != 0) {
     if (const auto progress = check_attempt(**outcome, step)) return *progress;
@@ -106,6 +110,7 @@ Progress InformedWrite::join(const causal::Object& state, Step& step) {
 }
 
 std::optional<Progress> InformedWrite::check_attempt(const causal::Object& current, Step& step) {
+  ensure(write_id_ != 0 && began_, "an attempt is judged by its id and its age");
   if (witnesses_needed_ == 0) witnesses_needed_ = read_.needed();
   const auto waited_ms = static_cast<std::uint64_t>((step.view.now - *began_) / 1ms);
   const std::uint64_t age_ms = write_.retry_age_ms.value_or(0) + write_.delay_ms;
@@ -117,7 +122,9 @@ std::optional<Progress> InformedWrite::check_attempt(const causal::Object& curre
 
   auto seen = open_context(write_.key.token, write_.context, step);
   if (!seen) return give_up(std::move(seen.error()), step);
+  // An attempt that the read has missed matters only if the key was written since.
   if (is_unchanged(current, write_, age_ms, *seen, read_.reaped_ms())) return std::nullopt;
+  // One more replica may know the attempt, or remember long enough. `witnesses_needed_` stays as it was.
   if (replicas_up(write_, step.view, step.self) > read_.needed()) {
     read_ = Read(write_.key, {port::QuorumLevel::Kind::number, read_.needed() + 1}, write_id_, true);
     return Progress::next_stage;
@@ -193,6 +200,7 @@ Progress InformedWrite::decide(Touch, const causal::Object& current, Step& step)
   if (!step.view.time.latest) return Progress::next_stage;
   const std::uint64_t now = step.view.time.earliest.unix_ms;
   const auto shown = causal::visible(current, now, defaults_for(write_.key, step.view).replace);
+  // A value may be removed once its grace has ended, so a touch counts only if it is confirmed well before.
   for (const causal::Visible& value : shown) {
     const std::uint64_t safe_until = value.deadline + expiry_grace_ms / 2;
     if (value.deadline != 0 && (write_.confirm_by == 0 || safe_until < write_.confirm_by))

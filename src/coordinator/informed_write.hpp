@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/ensure.hpp"
 #include "coordinator/read.hpp"
 #include "coordinator/write.hpp"
 
@@ -72,10 +73,14 @@ class InformedWrite {
 
   Stage stage() const { return stage_; }
   Requester requester() const { return requester_; }
-  Write take_write() { return std::move(write_); }
+  Write take_write() {
+    ensure(is_decided(), "a write leaves only once it is decided");
+    return std::move(write_);
+  }
 
  private:
   bool reading() const { return stage_ == Stage::reading; }
+  bool is_decided() const { return stage_ == Stage::write || stage_ == Stage::join; }
   Progress on_read(Read::Outcome outcome, Step& step);
   Progress repeat(causal::Object& current, Step& step);
   /// Returns nothing if an attempt that found no other may be written.

@@ -5,6 +5,7 @@
 
 #include "atomic/register.hpp"
 #include "atomic/step.hpp"
+#include "base/ensure.hpp"
 #include "coordinator/read_repair.hpp"
 
 namespace starling::coordinator {
@@ -28,6 +29,8 @@ Progress ItemReader::read_items(storage::ItemScan items, bool names_only, Step& 
 }
 
 Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
+  ensure(round().asking.won(), "items are shown only from R replicas");
+  ensure(!pages.empty() && pages.size() <= round().places.size(), "each page has its replica");
   if (ring::is_register(ring::classify(round().scan.items->range.collection)))
     return on_registers(std::move(pages), step);
   const bool only_repairs = !std::exchange(unrepaired_, {}).empty();
@@ -55,6 +58,7 @@ Progress ItemReader::on_registers(std::vector<storage::ScanAnswer> pages, Step& 
     const ring::Key& key = joined_.rows[row].key;
     const causal::Sibling* top = atomic::top_sibling(joined_.rows[row].object);
     if (top == nullptr || !disputed.contains(key)) continue;
+    // The top may not be chosen. A proposer always reads its own row, so a read at the holder cannot miss it.
     const auto holder = std::ranges::find_if(
         pages, [&](const auto& page) { return state_in(page, key, order).find(top->dot) != nullptr; });
     disputes_.push_back({row, round().asking.replicas()[round().places.at(holder - pages.begin())]});
@@ -64,6 +68,7 @@ Progress ItemReader::on_registers(std::vector<storage::ScanAnswer> pages, Step& 
 
 Progress ItemReader::settle_next(Step& step) {
   if (disputes_.empty()) return on_items(std::move(joined_), step);
+  // These reads share the round's request id, so only one may be under way.
   const auto [row, reader] = disputes_.back();
   wire::AtomicForward read{step.request(), round().version, joined_.rows[row].key.bytes, {}, step.ttl()};
   if (reader == step.self)
@@ -79,6 +84,8 @@ Progress ItemReader::on_message(NodeId from, wire::AtomicOutcome read, Step& ste
   set_chosen(joined_.rows[disputes_.back().row].object, std::move(read.result));
   disputes_.pop_back();
   if (!disputes_.empty() && budget_.is_late(step)) {
+    // The page ends before the first row that is still in dispute.
+    ensure(disputes_.back().row > 0, "disputes are settled in the order of their rows");
     joined_.rows.resize(std::exchange(disputes_, {}).back().row);
     joined_.complete_to = joined_.rows.back().key;
   }

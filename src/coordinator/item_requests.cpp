@@ -22,6 +22,7 @@ void apply_bucket(auto& request, const ring::Key& item, port::QuorumLevel standa
     request.r = level_or(request.r, standard);
     return;
   }
+  // Only a majority is sure to hold the last chosen state, whatever level the client has asked for.
   request.r = at_least_majority(request.r, view.ring);
   request.range.collection = ring::with_item_kind(std::move(request.range.collection), true);
 }

@@ -66,6 +66,7 @@ std::optional<ItemWatches::Read> ItemWatches::begin_read(Instant now, port::Outb
   }
   State& state = schedule_.find(*key)->state;
   state.is_unchanged = false;
+  // The subscription precedes the read, so each write is either read or signalled.
   own_replica_.add(state.request.range, {}, now);
   return Read{*std::move(key), state};
 }
@@ -99,6 +100,8 @@ void ItemWatches::join_idle_group(const Key& key, Instant now) {
   if (Schedule::Group* idle = schedule_.find(idle_key)) {
     WatchPosition& shared = idle->state.position;
     if (!waits_unchanged(idle, now) || shared.history != own->state.position.history) return;
+    // The shared position covers only what both have delivered, and knows what either knows. A consumer may thus get an
+    // item twice, but misses neither an item nor a rollback.
     shared.covered = shared.covered.intersection(own->state.position.covered);
     shared.add_known(own->state.position.known);
     if (shared.missing_since.unix_ms == 0) shared.missing_since = own->state.position.missing_since;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "coordinator/reachability.hpp"
 #include "storage/commands.hpp"
 
@@ -16,6 +17,7 @@ Progress JoinRequest::begin(Step& step) {
   if (!set) return refused(std::move(set.error()));
   if (auto enough = enough_reachable(set->replicas, set->acks, step); !enough)
     return refused(std::move(enough.error()));
+  // The count starts anew, so all W votes are of one version of the partition. Merging twice changes nothing.
   set_ = *set;
   version_ = step.view.ring.version(write_.partition);
   rings_differ_ = false;
@@ -45,6 +47,7 @@ Progress JoinRequest::on_peer_lost(NodeId peer, Step& step) {
 }
 
 Progress JoinRequest::on_vote(NodeId voter, const std::optional<Error>& error, Step& step) {
+  ensure(set_ && !set_->acks.won(), "a join ends with its quorum");
   const auto place = set_->replicas.place_of(voter);
   if (!place) return Progress::waiting;
   if (error && error->code == ErrorCode::stale_ring) {
@@ -52,8 +55,12 @@ Progress JoinRequest::on_vote(NodeId voter, const std::optional<Error>& error, S
     step.wake_after(step.config.ring_retry);
     return Progress::waiting;
   }
-  error ? set_->acks.no(*place) : set_->acks.yes(*place);
-  if (error) refusal_ = error;
+  if (error) {
+    set_->acks.no(*place);
+    refusal_ = error;
+  } else {
+    set_->acks.yes(*place);
+  }
   if (set_->acks.won()) {
     step.out.answer(client_, port::PutReply{.siblings = write_.client_request != 0 && !write_.tombstone ? 1U : 0U});
     return Progress::finished;

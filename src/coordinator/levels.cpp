@@ -32,6 +32,7 @@ struct ReplicaCount {
     std::uint32_t needed = majority();
     const auto meet = [&](port::QuorumLevel r, port::QuorumLevel w) {
       const std::uint32_t read = resolve(r, config.read, all).value_or(1);
+      // R + W > N: a read of N + 1 - W replicas meets every write of W.
       needed = std::max({needed, read, all + 1 - resolve(w, config.write, all).value_or(all)});
     };
     meet({}, {});

@@ -56,6 +56,8 @@ Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step) 
   if (!needed) return give_up(needed.error(), step);
   if (auto enough = enough_reachable(replicas, Quorum(replicas.size(), *needed), step); !enough)
     return give_up(enough.error(), step);
+  // R pages meet a write's quorum only if they come from one list. So a round is bound to one version of the partition,
+  // and takes over no page from the round before.
   const Epoch version = step.view.ring.version(scan.partition);
   round_ = std::make_unique<Round>(std::move(scan), Asking(replicas, *needed), version);
   if (method == Method::confirm) round_->confirmers = *needed - 1;
@@ -98,6 +100,7 @@ Progress PageReader::retry_later(Step& step) {
 }
 
 void PageReader::ask(std::uint32_t place, Step& step) {
+  ensure(!round_->asking.won(), "a round that has handed over its pages asks no further");
   const NodeId node = round_->asking.replicas()[place];
   storage::Scan scan = round_->scan;
   if (!round_->pages.empty() && !scan.summary) make_confirming(scan, round_->pages.front());
@@ -143,6 +146,7 @@ Progress PageReader::on_message(NodeId from, const wire::ScanReply& reply, Step&
 Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) {
   const storage::Scan& scan = round_->scan;
   auto& pages = round_->pages;
+  // A page is a peer's input. It counts towards R only once it is checked.
   if (auto sound = check_page(page, {scan.partition, scan.after}, ring, round_->order()); !sound) return sound;
   const bool confirms_last = round_->asking.needed() == 2 && !pages.empty() && !page.confirmed.empty();
   if (confirms_last && absorb_confirmation(pages.front(), page)) return {};
@@ -156,6 +160,7 @@ Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) 
 
 Progress PageReader::take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step) {
   Asking& asking = round_->asking;
+  ensure(!asking.has_answered(place), "a replica gives a round one page");
   if (asking.won()) {
     asking.failed(place, ErrorCode::timed_out);  // too late to count as read
     return on_extra_page(page ? &*page : nullptr, step);
@@ -238,7 +243,7 @@ void set_chosen(causal::Object& row, wire::AtomicResult state) {
       atomic::to_sibling({.version = state.version,
                           .value = std::move(state.value),
                           .expires = state.expires,
-                          .receipts = atomic::decode_receipts(state.receipts).value_or(atomic::Receipts()),
+                          .receipts = format::decode_receipts(state.receipts).value_or(format::Receipts()),
                           .type = state.type}));
 }
 

@@ -36,6 +36,7 @@ QueryRequest::QueryRequest(port::ClientToken client, port::QueryRequest request,
       range_(std::move(request.range)) {}
 
 Progress QueryRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
+  // An item whose delete has reached only some of these replicas is still reported to a write, which repeats it.
   for (std::size_t i = 0; for_write_ && i < pages.size(); ++i)
     for (const storage::ScannedRow& row : pages[i].rows)
       for (const storage::ScanAnswer& other : pages)
@@ -59,6 +60,7 @@ Progress QueryRequest::on_items(storage::ScanAnswer joined, Step& step) {
     else
       budget_.spend(reply_.items.emplace_back(*std::move(item)));
   }
+  // The cursor stops where the shortest page ends. Beyond that, fewer than R replicas have been read.
   reached_ = joined.complete_to.key();
   if (reached_.empty() || budget_.full() || budget_.is_late(step)) return finish(step);
   unreplicated_.clear();
@@ -68,6 +70,7 @@ Progress QueryRequest::on_items(storage::ScanAnswer joined, Step& step) {
 }
 
 Progress QueryRequest::give_up(Error error, Step& step) {
+  // All up to `reached_` was read from R replicas, so it is a valid shorter page.
   return reached_.empty() ? fail_page(client_, std::move(error), step) : finish(step);
 }
 

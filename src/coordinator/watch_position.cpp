@@ -29,6 +29,7 @@ void join_without_references(causal::Seen& into, const causal::Seen& other) {
 void WatchPosition::add_known(const causal::Seen& dots) { join_without_references(known, dots); }
 
 void WatchPosition::advance(BytesView sort_key, const causal::Seen& delivered) {
+  // A dot may belong to an item of any page, so it has passed only if the replicas of every page had seen it.
   passed = reached.empty() || planted(Bug::watch_skips_ahead) ? delivered : passed.intersection(delivered);
   reached = sort_key;
   add_known(delivered);

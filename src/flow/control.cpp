@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 
 namespace starling::flow {
@@ -64,8 +65,9 @@ void Control::account(std::size_t first, const port::Peers& peers, Instant now, 
   for (std::size_t index = first; index < effects.size(); ++index) {
     const auto* store = std::get_if<port::Store>(&effects[index]);
     auto* send = std::get_if<port::SendMessage>(&effects[index]);
-    if (store != nullptr ? account(*store, now, out) : send != nullptr && account(*send, peers, now, out))
-      effects.erase(effects.begin() + static_cast<std::ptrdiff_t>(index--));
+    const bool is_taken =
+        store != nullptr ? account(*store, now, out) : send != nullptr && account(*send, peers, now, out);
+    if (is_taken) effects.erase(effects.begin() + static_cast<std::ptrdiff_t>(index--));
   }
 }
 
@@ -94,6 +96,7 @@ bool Control::account(const port::Store& store, Instant now, port::Outbox& out) 
 }
 
 port::StorageAnswered Control::take_refused_read() {
+  ensure(has_refused_read(), "a refused read is answered once");
   port::StorageAnswered refusal = std::move(refused_reads_.back());
   refused_reads_.pop_back();
   return refusal;
@@ -102,6 +105,7 @@ port::StorageAnswered Control::take_refused_read() {
 void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
   const auto& [ticket, answer] = stored;
   if (!answer) {
+    // A read that account() has refused was never counted.
     if (answer.error().code == ErrorCode::overloaded) return;
     gets_.on_answered(ticket, now);
     scans_.on_answered(ticket, now);
@@ -129,6 +133,8 @@ bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant
   peer.measured = peer.measured || peers.supports(to, ring::Feature::flow_marks);
   if (!peer.measured) return false;
 
+  // Only background data and replies with a deadline wait here. Other messages belong to work that is already admitted,
+  // and could not be refused without effect.
   const bool background = is_background(send.message);
   const bool is_reply = !background && send.deadline != Instant() && !planted(Bug::replies_not_limited);
   const bool may_pass = background ? peer.link.admit_background(work, now) : !is_reply || peer.link.admits_request(now);
@@ -145,8 +151,10 @@ bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant
     peer.busy_at = later.now;
     add_load(to, peer, work, later.now, effects);
   };
-  is_reply ? peer.link.hold_request(std::move(waiter), now, deadline, now)
-           : peer.link.hold_background(std::move(waiter));
+  if (is_reply)
+    peer.link.hold_request(std::move(waiter), now, deadline, now);
+  else
+    peer.link.hold_background(std::move(waiter));
   peers_changed_ = true;
   return true;
 }
@@ -158,7 +166,7 @@ void Control::add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, p
   const bool is_outdated = !link.has_mark() && (link.done() == 0 || now >= link.marked_at() + Peer::mark_period);
   // Requests for reads are small, and would fill a narrow link long before they fill its initial window.
   const bool is_busy = link.unmarked() >= 4 * KiB && now >= link.marked_at() + probe_period;
-  if (link.wants_mark() || peer.replica.window.wants_mark() || is_outdated || is_busy) send_mark(to, peer, now, out);
+  if (peer.wants_mark() || is_outdated || is_busy) send_mark(to, peer, now, out);
 }
 
 void Control::send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out) {
@@ -169,6 +177,8 @@ void Control::send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out) {
 
 void Control::on_message(NodeId from, const wire::FlowMark& mark, Instant now, port::Outbox& out) {
   const Peer* peer = find(from);
+  // The first acknowledgement frees the sender's link. Its window for this replica stays full until the disk has space,
+  // so the backlog forms at the sender's gate, where writes can still be refused.
   const bool stored = disk_.admits_replication(now);
   out.send(from, wire::FlowAck{mark.number, stored, has_disk_backlog(now) || (peer != nullptr && !peer->link.empty())});
   if (stored) return;
@@ -223,7 +233,7 @@ bool Control::advance(const port::View& view, port::Outbox& out) {
     peers_changed_ = false;
     waits = false;
     for (auto& [node, peer] : peers_) {
-      if (peer.link.window.wants_mark() || peer.replica.window.wants_mark()) send_mark(node, peer, view.now, out);
+      if (peer.wants_mark()) send_mark(node, peer, view.now, out);
       for (Gate* gate : {&peer.link, &peer.replica}) again |= release(*gate, view, out);
       waits |= !peer.link.empty() || !peer.replica.empty();
     }
@@ -238,6 +248,7 @@ bool Control::release(Gate& gate, const port::View& view, port::Outbox& out) {
   while (auto waiter = gate.empty() ? std::nullopt : gate.take_next(view.now)) {
     const std::size_t first = out.effects().size();
     waiter->then({}, view, out);
+    // A waiter's work fills the window before the next one is judged. A link's waiter has added its own load.
     if (gate.resource() != Resource::link) account(first, view.peers, view.now, out);
     any = true;
   }
@@ -350,6 +361,7 @@ bool Control::is_overdue(NodeId node, Instant asked, Duration timeout, Instant n
   if (!peer.link.empty() || has_disk_backlog(now)) peer.busy_at = now;
   const Instant deadline = std::max(asked, peer.busy_at) + timeout;
   if (now >= deadline && peer.heard_to() < deadline && !peer.link.window.has_mark()) send_mark(node, peer, now, out);
+  // A connection keeps its order, so an answered mark proves that the message no longer waits in the link.
   return peer.heard_to() >= deadline;
 }
 

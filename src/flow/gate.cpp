@@ -38,6 +38,7 @@ bool is_unlimited(Resource resource) {
 }  // namespace
 
 bool Gate::has_space(std::uint64_t load, Instant now) const {
+  // The size of the new work does not count, so work that exceeds the whole window still gets its turn.
   return (load < window.size() && !window.is_stalled(now)) || is_unlimited(resource_);
 }
 
@@ -46,6 +47,7 @@ bool Gate::take_share(std::uint64_t work, Instant now) {
   const bool others_wait =
       !replication_.empty() || !requests_.empty() || (shared_with_ != nullptr && !shared_with_->empty());
   if (window.in_flight() < window.background_size() && !others_wait) return true;
+  // Background work never starves: it has an eighth of the window, which is renewed once that work is done.
   if (window.done() >= share_ends_) share_used_ = 0;
   if (share_used_ >= window.size() / 8) return false;
   share_used_ += work;
@@ -112,9 +114,11 @@ std::vector<Waiter> Gate::take_late(Instant now) {
     const Instant begins = is_lasting ? now + predict(requests.work(), now) : now;
     // A backlog that stands only adds latency, so it is cut short. The work then has nearly all of its time.
     const bool is_standing = is_lasting && now - backlog_began_ >= request.allowed;
-    next = take_if(begins >= latest - (is_standing ? request.allowed * 3 / 4 : Duration()), request.waiter, requests)
-               ? requests_.erase(next)
-               : std::next(next);
+    const bool is_late = begins >= latest - (is_standing ? request.allowed * 3 / 4 : Duration());
+    if (take_if(is_late, request.waiter, requests))
+      next = requests_.erase(next);
+    else
+      ++next;
   }
   return late;
 }

@@ -21,6 +21,7 @@ class Peer {
   Peer(const Peer&) = delete;
   Peer& operator=(const Peer&) = delete;
 
+  bool wants_mark() const { return link.window.wants_mark() || replica.window.wants_mark(); }
   void mark(std::uint64_t number, Instant now);
   /// Returns the longest latency among the marks that the link has thereby delivered.
   Duration on_ack(const wire::FlowAck& ack, Instant now);

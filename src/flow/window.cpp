@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 
 namespace starling::flow {
@@ -20,12 +21,14 @@ double seconds_of(Duration duration) { return std::chrono::duration<double>(dura
 Window::Window(const Limits& limits) : limits_(limits), ceiling_(limits.initial) { resize({}); }
 
 void Window::reset() {
+  // Each Reservation still releases its work.
   const std::uint64_t reserved = reserved_;
   *this = Window(limits_);
   reserved_ = reserved;
 }
 
 void Window::mark(std::uint64_t number, Instant now) {
+  ensure(marks_.empty() || marks_.back().number < number, "the numbers of marks grow");
   marked_ = sent_;
   marked_at_ = now;
   if (marks_.empty()) done_at_ = now;
@@ -34,8 +37,10 @@ void Window::mark(std::uint64_t number, Instant now) {
 }
 
 void Window::on_reached(std::uint64_t number, Instant now) {
+  // The number may come from a peer: twice, or from before a reset(). Only an outstanding mark frees space.
   const auto mark = std::ranges::lower_bound(marks_, number, {}, &Mark::number);
   if (mark == marks_.end() || mark->number != number) return;
+  ensure(done_ <= mark->offset && mark->offset <= sent_, "work is done once, and after it was sent");
   done_ = mark->offset;
   if (!planted(Bug::slow_disk_called_hung)) longest_pause_ = std::clamp(now - done_at_, longest_pause_, pause_max);
   done_at_ = now;
@@ -99,6 +104,7 @@ void Window::poll(Instant now) {
 void Window::resize(Instant now) {
   const auto size_for = [&](Duration queue, std::uint64_t ceiling) {
     const double by_rate = rate_ ? *rate_ * seconds_of(base() + queue) / (now < draining_until_ ? 2 : 1) : ceiling;
+    // A window never closes: without work it would measure nothing, and could not open again.
     return std::max(limits_.min, static_cast<std::uint64_t>(std::min<double>(by_rate, ceiling)));
   };
   size_ = size_for(delay(), ceiling_);

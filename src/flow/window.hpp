@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 
+#include "base/ensure.hpp"
 #include "base/time.hpp"
 
 namespace starling::flow {
@@ -32,7 +33,10 @@ class Window {
   void on_sent(std::uint64_t work) { sent_ += work; }
   /// Records work that is admitted and will be sent soon, or takes that back.
   void reserve(std::uint64_t work) { reserved_ += work; }
-  void release(std::uint64_t work) { reserved_ -= work; }
+  void release(std::uint64_t work) {
+    ensure(work <= reserved_, "a reservation is released once");
+    reserved_ -= work;
+  }
 
   /// Returns whether so much work has followed the last mark that another is needed. That can also become true
   /// when the window shrinks, and the work would then fill it for ever.
@@ -43,7 +47,10 @@ class Window {
   /// Reports that the work up to a mark is done. Ignores a number that is not outstanding.
   void on_reached(std::uint64_t number, Instant now);
   /// Reports that all work is done, also that after the last mark. No mark may be outstanding.
-  void on_drained() { done_ = marked_ = sent_; }
+  void on_drained() {
+    ensure(marks_.empty(), "a drained resource has reached every mark");
+    done_ = marked_ = sent_;
+  }
   /// Forgets the work under way and all measurements, but not the reservations.
   void reset();
   void set_base_max(Duration base_max) { limits_.base_max = base_max; }
