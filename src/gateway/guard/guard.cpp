@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ensure.hpp"
 #include "gateway/operation/names.hpp"
 
 namespace starling::gateway {
@@ -30,6 +31,7 @@ bool allows(const Account& account, Permission permission, std::optional<BytesVi
 /// Returns the bucket that an action is proven to be limited to, if any.
 template <class Op>
 std::optional<BytesView> proven_bucket(const Op& action, const std::optional<Secret>& secret) {
+  // A client can put any key into a handle or token. Without a valid MAC it needs the grant for every bucket.
   if constexpr (requires { action.signature; }) {
     if (!large::is_genuine(secret, action.value, action.signature)) return std::nullopt;
     return ring::split_names(action.signature.key).bucket;
@@ -105,6 +107,7 @@ void Guard::look_up() {
 }
 
 const Account* Guard::account() {
+  // Comparing generations applies a changed user to open connections, and keeps `account_` from dangling.
   if (generation_ != access_.generation()) look_up();
   if (has_expired()) account_ = nullptr;
   return account_;
@@ -149,6 +152,7 @@ Result<> Guard::check_login(std::string_view method) {
 }
 
 Result<> Guard::check_list_age() {
+  // An old list may still have a removed user. The holder of the cluster key does not depend on the list.
   const bool needs_list = account() != nullptr ? !account_->key_holder : token_ || !remote_.certified_user.empty();
   return needs_list && !lacks_tls() ? gateway_.check_users() : Result<>();
 }
@@ -195,7 +199,9 @@ Result<> Guard::check(const Operation& operation) {
     audit(AuditEvent::Kind::denied, method.name, {}, error.code);
     return std::unexpected(error);
   }
+  // check_login() has passed, so a caller without an account is one that needs no login.
   if (auto granted = account_ == nullptr ? Result<>() : check_grants(operation); !granted) return granted;
+  // Also for administrators and open nodes: a write there could change the chunks of any large value.
   if (names_reserved_bucket(operation.action))
     return fail(ErrorCode::invalid, "the cluster keeps that bucket for itself: choose another name");
   const auto* batch = std::get_if<op::Batch>(&operation.action);
@@ -207,6 +213,7 @@ Result<> Guard::check_grants(const Operation& operation) {
   const Method& method = *operation.method;
   const auto bucket_of = [this](const auto& action) { return proven_bucket(action, access_.secret()); };
   if (const auto* batch = std::get_if<op::Batch>(&operation.action)) {
+    // All items are checked before any runs, so a denied batch writes nothing.
     for (const auto& item : batch->items)
       if (auto allowed = check_bucket(method, std::visit(bucket_of, item)); !allowed) return allowed;
     return {};
@@ -219,6 +226,7 @@ Result<> Guard::check_grants(const Operation& operation) {
 }
 
 Result<> Guard::check_bucket(const Method& method, std::optional<BytesView> bucket) {
+  ensure(account_ != nullptr, "grants are checked only after a login");
   if (allows(*account_, method.permission, bucket)) return {};
   audit(AuditEvent::Kind::denied, method.name, bucket.value_or(BytesView()), ErrorCode::denied);
   return fail(ErrorCode::denied, denial(*account_, method, bucket));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "format/large/chunks.hpp"
 #include "format/large/index.hpp"
 #include "gateway/large/commit.hpp"
@@ -17,7 +18,9 @@ namespace {
 
 constexpr port::QuorumLevel majority{port::QuorumLevel::Kind::quorum, 0};
 
+/// Deletes the first `count` chunks, last first, so that a search from the start finds those an interruption leaves.
 void delete_below(Task& task, const ClosedUpload& upload, std::uint64_t count, const Then<>& then) {
+  ensure(!upload.entry.in_use(), "chunks are deleted only after their entry forbids a commit");
   if (count == 0) return then();
   const ring::Key key = key_of_chunk(upload.id, count - 1);
   const auto next = [&task, upload, count, then] { delete_below(task, upload, count - 1, then); };
@@ -27,6 +30,7 @@ void delete_below(Task& task, const ClosedUpload& upload, std::uint64_t count, c
     task.get(
         Purpose::upload_record, key_of_entry(upload.id), upload.r,
         [&task, upload, removal, next](port::GetReply&& entry) {
+          // An unknown sibling may be from a commit or restore that needs the chunks.
           const auto known = [&](const Bytes& sibling) { return std::ranges::count(upload.siblings, sibling) > 0; };
           if (entry.values.empty() || !std::ranges::all_of(entry.values, known))
             return task.fail({ErrorCode::unavailable, "the upload changed while its chunks were deleted: try again"});
@@ -53,6 +57,7 @@ void close_and_delete(Task& task, const UploadId& id, const Entry& entry, const 
   find_extent(task, id, entry, [&task, id, key = entry.key, context](std::uint64_t bytes) {
     const Entry aborted{key, bytes, Entry::aborted};
     const ClosedUpload closed{id, aborted, {encode(aborted)}, majority};
+    // The entry comes first. A commit that read it too early has left a sibling, at which delete_below() stops.
     write_entry(task, id, aborted, context, [&task, closed, bytes] {
       delete_below(task, closed, chunk_limit(task, bytes), [&task] { task.finish(Done{}); });
     });
@@ -62,6 +67,7 @@ void close_and_delete(Task& task, const UploadId& id, const Entry& entry, const 
 /// Returns the entry, unless one of its siblings shows that a commit has begun.
 std::optional<Entry> uncommitted_entry(const Task& task, const std::vector<Bytes>& siblings) {
   if (siblings.empty()) return std::nullopt;
+  // Each is checked by itself, because in the join an abort would hide a concurrent commit.
   for (const Bytes& sibling : siblings) {
     const auto entry = decode_entry(sibling);
     if (!entry) return std::nullopt;
@@ -75,6 +81,7 @@ std::optional<Entry> uncommitted_entry(const Task& task, const std::vector<Bytes
 void withdraw(Task& task, const UploadId& id, const port::GetReply& read) {
   auto entry = join_entries(read.values);
   if (!entry || !entry->in_use() || std::exchange(entry->withdrawn, true)) return task.finish(Done{});
+  // The manifest may still arrive at the key, so the chunks stay until the sweep finds them unreferenced.
   write_entry(task, id, *entry, read.context, [&task] { task.finish(Done{}); });
 }
 
@@ -143,7 +150,8 @@ void abort_upload(Task& task, const UploadId& upload, bool must_exist) {
     if (!entry) return must_exist ? leave() : withdraw(task, upload, read);
     // A restore also leases a value that the key still has, to repair it.
     task.get(Purpose::upload_record, entry->key, majority, [&task, upload, entry, leave, read](port::GetReply&& value) {
-      refers_to(value, upload) ? leave() : close_and_delete(task, upload, *entry, read.context);
+      if (refers_to(value, upload)) return leave();
+      close_and_delete(task, upload, *entry, read.context);
     });
   });
 }

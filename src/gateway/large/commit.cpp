@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/crc32.hpp"
+#include "base/ensure.hpp"
 #include "base/error_table.hpp"
 #include "base/request_name.hpp"
 #include "format/large/chunks.hpp"
@@ -34,6 +35,7 @@ void record_landing(Task& task, const UploadId& upload, const ring::Key& key, in
     if (!value.unanimous || !refers_to(value, upload)) return then();
     task.get(Purpose::optional, key_of_entry(upload), {}, [=, &task](port::GetReply&& read) {
       auto entry = join_entries(read.values);
+      // After a second commit, the manifest that was read says nothing about the other write, which may be in flight.
       if (!entry || !entry->has_one_commit()) return then();
       entry->landed = true;
       task.put(Purpose::optional, {.key = key_of_entry(upload), .value = encode(*entry), .context = read.context},
@@ -81,12 +83,15 @@ void update_entry(Task& task, const UploadId& upload, const Then<Entry&>& change
   read_open_entry(task, upload, [&task, upload, change, then](Entry&& entry, Bytes&& context) {
     const Entry before = entry;
     change(entry);
-    entry == before ? then() : write_entry(task, upload, entry, std::move(context), then);
+    if (entry == before) return then();
+    // The context covers only the versions read, so a concurrent abort stays as a sibling and wins the join.
+    write_entry(task, upload, entry, std::move(context), then);
   });
 }
 
 void check_upload(Task& task, const UploadToken& token, std::optional<std::uint32_t> checksum, const Then<>& then) {
   use_bucket_level(task, token.key);
+  // Without `complete_to`, every byte before the token has been acknowledged.
   if (!token.complete_to && !checksum) return then();
   const auto crc = std::make_shared<std::uint32_t>();
   const auto judge = [&task, size = token.bytes, checksum, crc, then](std::uint64_t end) {
@@ -124,6 +129,7 @@ void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest
       return task.finish(Conflict{{ErrorCode::invalid, std::move(message)}, manifest.bytes});
     }
     entry.bytes = manifest.bytes;
+    // Only the first commit gets an id, and concurrent ids join to 0. So an entry with two commits is never final.
     entry.commit = entry.commit == Entry::no_commit ? task.gateway().random() | 1ULL << 63 : 0;
     // An abort also writes the entry and then reads it, so at least one of the two sees the other.
     write_entry(task, manifest.upload, entry, std::move(context), [&task, manifest, then] {
@@ -136,16 +142,19 @@ void seal_upload(Task& task, const UploadToken& token, const Then<const Manifest
 void finish_commit(Task& task, const UploadId& upload, const ring::Key& key, port::ClientReply&& reply) {
   constexpr int reads_max = 3;
   if (!std::holds_alternative<port::PutReply>(reply)) return task.finish_with(std::move(reply));
+  // The value is written, so no later failure may reach the client as an error.
   task.on_failure = [&task, written = std::get<port::PutReply>(std::move(reply))] { task.finish_with(written); };
   record_landing(task, upload, key, reads_max, task.on_failure);
 }
 
 void write_once(Task& task, const UploadId& upload, port::PutRequest request) {
+  ensure(request.request_id == 0 && !request.retry_age_ms, "the shared id never replaces a client's own");
   request.request_id = shared_write_id(upload, request);
   const auto put = std::make_shared<port::PutRequest>(std::move(request));
   read_open_entry(task, upload, [&task, upload, put](Entry&& entry, Bytes&& context) {
     const WallTime now = task.gateway().wall_time();
     if (entry.write.request_id == put->request_id) {
+      // The first attempt may have taken effect, so the core must treat this one as its retry.
       put->retry_age_ms = now.unix_ms - std::min(now.unix_ms, entry.write.first_sent.unix_ms);
       put->age_by_clocks = true;
       return task.send(Purpose::client, std::move(*put),
@@ -155,6 +164,7 @@ void write_once(Task& task, const UploadId& upload, port::PutRequest request) {
       return task.finish(Conflict{{ErrorCode::invalid,
                                    "an earlier commit of this upload had another size, type, ttl or replace, so this "
                                    "one wrote nothing: repeat that commit, or begin a new upload"}});
+    // Recorded before the write is sent, so that a commit through another node knows of this attempt.
     entry.write = {put->request_id, now};
     write_entry(task, upload, entry, std::move(context), [&task, upload, put] {
       const ring::Key key = put->key;

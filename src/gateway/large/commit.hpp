@@ -5,6 +5,12 @@
 #include "format/large/entry.hpp"
 #include "gateway/tasks/task.hpp"
 
+/// Makes an upload the value of its key. No key may refer to chunks that are missing or being deleted, so a commit
+///
+/// 1. checks that the chunks are stored,
+/// 2. seals the entry, and reads it again to see a concurrent abort or sweep,
+/// 3. writes the manifest to the key, which is the only step that readers see, and
+/// 4. records that the manifest has landed, which only allows the space to be reclaimed sooner.
 namespace starling::gateway::large {
 
 /// Continues with the entry of an upload and its context. Fails with `not_found` if the upload is closed.

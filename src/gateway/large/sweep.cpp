@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "format/large/chunks.hpp"
 #include "format/large/index.hpp"
 #include "gateway/large/cleanup.hpp"
@@ -66,6 +67,7 @@ class Sweep final : public Task::State {
   }
 
   void update_index() {
+    // An upload that began since the read is in a sibling, which the context does not cover.
     if (kept_ == join_index(index_.values)) return next_index();
     task_.on_failure = [this] { next_index(); };
     task_.put(Purpose::sweep,
@@ -75,6 +77,7 @@ class Sweep final : public Task::State {
 
   void on_entry(const port::GetReply& read) {
     const bool expired = older_than(upload_.begun, upload_lifetime);
+    // An upload is indexed before it has an entry, so a missing entry proves nothing about a young one.
     if (read.values.empty() && expired && r_ == from_all) kept_.erase(upload_);
     auto entry = join_entries(read.values);
     if (!entry || (entry->in_use() && entry->bytes == 0 && !expired)) return next_upload();
@@ -85,22 +88,28 @@ class Sweep final : public Task::State {
 
   void on_value(const port::GetReply& read) {
     if (refers_to(read, upload_)) return on_referenced(read.unanimous);
-    if (mode_ == Mode::urgent && entry_.is_final() && read.unanimous && meets_commits()) {
+    // The only write of the manifest reached a majority, and a majority now lacks it: it was overwritten for good.
+    const bool replaced = entry_.is_final() && read.unanimous && meets_commits();
+    if (mode_ == Mode::urgent && replaced) {
       if (entry_.unused == Entry::aborted && entry_read_.unanimous) return delete_upload();
       // A second commit also writes the entry and then reads it, so at least one of the two sees the other.
       if (closings_++ < 2) return close();
     }
+    // Otherwise a write in doubt may have left the manifest on a single replica, so all must have answered.
     if (r_ != from_all) return count();
     // Space is no reason to close an upload whose commit may be running or about to be retried.
     if (entry_.in_use() && mode_ == Mode::urgent && !older_than(upload_.begun, upload_lifetime)) return count();
+    // The mark refuses new commits, and the grace period outlasts those that have not seen it.
     if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_, [this] { count(); });
-    older_than(entry_.unused, sweep_grace) ? delete_upload() : count();
+    if (older_than(entry_.unused, sweep_grace)) return delete_upload();
+    count();
   }
 
   /// Returns whether the replicas that are read overlap those of a commit.
   bool meets_commits() const { return r_ == from_all || commits_use_majority(task_); }
 
   void close() {
+    ensure(mode_ == Mode::urgent && entry_.is_final(), "only a final entry is closed without a grace period");
     entry_.unused = Entry::aborted;
     task_.put(Purpose::sweep,
               {.key = key_of_entry(upload_), .value = encode(entry_), .context = entry_read_.context, .w = r_},
@@ -110,6 +119,7 @@ class Sweep final : public Task::State {
   void on_referenced(bool unanimous) {
     const bool lands = unanimous && entry_.has_one_commit() && !std::exchange(entry_.landed, true);
     if (r_ != from_all || (entry_.in_use() && !lands)) return next_upload();
+    // Clears any mark: the grace period has to start again when the key loses the value.
     mark({}, [this] { next_upload(); });
   }
 
@@ -127,12 +137,16 @@ class Sweep final : public Task::State {
   }
 
   void mark(WallTime unused, const Then<>& then) {
+    ensure(r_ == from_all, "a mark changes only after all replicas of the key were read");
     entry_.unused = unused;
     entry_.restoring = false;
     write_entry(task_, upload_, entry_, entry_read_.context, then);
   }
 
+  /// Deletes the chunks, then the entry, then the id in the index, so that the next sweep finds whatever remains.
   void delete_upload() {
+    ensure(mode_ != Mode::count, "a count changes nothing");
+    ensure(r_ == from_all || entry_.is_final(), "a majority decides only about a final entry");
     delete_chunks(task_, {upload_, entry_, entry_read_.values, r_}, [this] { delete_entry(); });
   }
 

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "format/large/chunks.hpp"
 #include "format/large/index.hpp"
@@ -61,6 +62,7 @@ class Upload final : public Task::State {
     fingerprint_ = 0;
     unsized_ = declared_.unsized();
     if (unsized_) declared_.whole = false;
+    // A skipped check can only waste chunks: the commit reads the entry itself.
     if (writer_.skip_check()) return check_gaps();
     read_open_entry(task_, token_.upload, [this](auto&&, auto&&) { on_open(); });
   }
@@ -80,6 +82,7 @@ class Upload final : public Task::State {
     const std::uint64_t from = *token_.complete_to;
     walk_chunks(task_, token_, from, std::min(due, from + 2 * window), nullptr, [this, due](std::uint64_t to) {
       token_.complete_to = to;
+      // A piece far past a gap would mislead the binary search for the end, so the entry has to say so first.
       if (to >= due) return advance();
       update_entry(
           task_, token_.upload, [](Entry& entry) { entry.sparse = true; }, [this] { advance(); });
@@ -93,7 +96,8 @@ class Upload final : public Task::State {
     if (unsized_) declared_.bytes = token_.bytes + 1;
     const ring::Key first = key_of_chunk(token_.upload, token_.bytes / task_.gateway().chunk_bytes);
     task_.get(Purpose::chunk, first, {}, [this](port::GetReply&& read) {
-      read.values.empty() ? record_declared([this] { advance(); }) : advance();
+      if (!read.values.empty()) return advance();
+      record_declared([this] { advance(); });
     });
   }
 
@@ -140,12 +144,14 @@ class Upload final : public Task::State {
     if (std::ranges::any_of(stored, [&](const Bytes& value) { return value != chunk; }))
       refused_ = std::min(number, refused_.value_or(number));
     adds_chunks_ |= stored.empty();
+    ensure(checking_ && checks_left_ > 0, "writing pauses until every chunk of a check is compared");
     if (--checks_left_ > 0) return;
     const auto next = [this] {
       checking_ = false;
       advance();
     };
-    adds_chunks_ && !refused_ ? record_declared(next) : next();
+    if (adds_chunks_ && !refused_) return record_declared(next);
+    next();
   }
 
   /// Runs only once the piece has matched the stored chunks, so that a refused piece declares nothing.
@@ -156,13 +162,17 @@ class Upload final : public Task::State {
   }
 
   void write_chunk(std::uint64_t number) {
+    ensure(!refused_, "a piece writes no new chunk after one that differs");
+    ensure(!resumed_ || number < checked_to_, "a resumed upload compares a chunk before it writes it");
     port::PutRequest put = chunk_write(task_, token_, number, task_.take_body(task_.gateway().chunk_bytes));
     in_flight_.insert(number);
     token_.bytes += put.value.size();
     if (fingerprint_ != 0) fingerprint_ = hash64(fmt::format("{:x}/{:x}", fingerprint_, hash64(put.value)));
     const std::uint64_t id = put.request_id;
     task_.put(Purpose::chunk, std::move(put), [this, number, id](port::PutReply&& written) {
-      written.siblings > 1 ? retract_if_raced(number, id) : on_stored(number);
+      // The write has no context, so it cannot replace bytes that another piece stored after the check.
+      if (written.siblings > 1) return retract_if_raced(number, id);
+      on_stored(number);
     });
   }
 
@@ -193,6 +203,7 @@ class Upload final : public Task::State {
 
   /// Looks for an earlier attempt of the request: replicas recognise a retry only if it has the same manifest.
   void finish() {
+    ensure(in_flight_.empty() && !refused_, "a piece is acknowledged only when all its chunks are stored");
     if (fingerprint_ == 0 || token_.bytes <= task_.gateway().inline_bytes_max) return then_(token_);
     const auto record = [this](Entry& entry) {
       entry.fingerprint = fingerprint_;
@@ -230,7 +241,8 @@ class Upload final : public Task::State {
     };
     // A long stream has to notice an abort.
     constexpr std::uint64_t check_every = 256;
-    (number + 1) % check_every == 0 ? read_open_entry(task_, token_.upload, next) : next();
+    if ((number + 1) % check_every == 0) return read_open_entry(task_, token_.upload, next);
+    next();
   }
 
   Task& task_;

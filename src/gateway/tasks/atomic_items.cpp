@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ensure.hpp"
 #include "gateway/guard/guard.hpp"
 #include "gateway/tasks/requests.hpp"
 #include "port/version_context.hpp"
@@ -43,6 +44,7 @@ Result<port::AtomicRequest> register_request(Task& task, const port::PutRequest&
   request->operation.value = format::large::value_in(put.value);
   request->operation.expires = put.expires;
   if (!put.context || put.context->empty()) return request;
+  // The register compares the version, so the write replaces only the value that its client has read.
   request->operation.if_version = port::version_in(*put.context, request->key.token);
   if (!request->operation.if_version)
     return fail(ErrorCode::bad_context, "the context is not from a read of this item");
@@ -75,6 +77,7 @@ void send_to_register(Task& task, Result<port::AtomicRequest> request, Then<port
     if (state == nullptr) return then(std::move(reply));
     if (kind == RegisterOperation::Kind::get) return then(read_reply(item, std::move(*state)));
     if (kind != RegisterOperation::Kind::put || state->applied) return then(write_reply(item, *state));
+    // A register keeps no sibling, so a put that was not applied must not be acknowledged.
     then(port::Failure{{ErrorCode::bad_context, "the atomic item has changed since it was read: read it again"}});
   };
   task.send(Purpose::client, *std::move(request), std::move(translate));
@@ -102,6 +105,7 @@ void wrap_atomic_items(port::ScanReply& page) {
 }
 
 void write_on_condition(Task& task, op::Put put) {
+  ensure(put.precondition || put.if_version, "a conditional write has a condition");
   const bool returns_state = !put.precondition;
   const Result<std::uint64_t> version = returns_state ? put.if_version.value() : put.precondition->expected_version();
   if (!version) return task.fail(version.error());

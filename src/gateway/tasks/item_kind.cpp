@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/ensure.hpp"
 #include "gateway/operation/names.hpp"
 #include "gateway/tasks/collection_names.hpp"
 #include "gateway/tasks/requests.hpp"
@@ -15,8 +16,11 @@ class KindChange final : public Task::State {
 
   /// Searches once before closing, so that a mistaken command does not disturb a bucket that is in use.
   void start() {
+    ensure(change().atomic_items.has_value() && change().kind_change != 0, "a change of kind has a kind and an id");
+    // An acknowledged item may be on a single replica, so the searches read all.
     task_.call().options.r = {QuorumLevel::Kind::all};
-    present().kind_change != 0 ? close() : if_empty({}, [this] { close(); });
+    if (present().kind_change != 0) return close();
+    if_empty({}, [this] { close(); });
   }
 
  private:
@@ -25,11 +29,13 @@ class KindChange final : public Task::State {
 
   void close() {
     apply({.bucket = change().bucket, .kind_change = change().kind_change}, [this](const port::PolicyReply& reply) {
+      // A member that does not know could acknowledge an item after the search has passed.
       if (!reply.unaware.empty()) return refuse(needs_all_members(reply.unaware.front() + " does not answer"));
       if_empty({}, [this] { commit(); });
     });
   }
 
+  /// Opens the bucket with the new kind. The kind changes only if this command's id still holds the bucket closed.
   void commit() {
     apply(change(), [this](port::PolicyReply done) { task_.finish_with(std::move(done)); });
   }
@@ -101,6 +107,7 @@ void guard_item_write(const Gateway& gateway, const port::ClientRequest& request
   if (key == nullptr || !ring::is_item(key->kind)) return;
   then = [&gateway, bucket = Bytes(key->bucket()), is_atomic = ring::is_register(key->kind),
           next = std::move(then)](port::ClientReply&& reply) {
+    // Checked at the reply: if the bucket is still open here, the write was stored before the deciding search began.
     const ring::BucketDefaults now = gateway.access.policy().defaults_of(bucket);
     if (!std::holds_alternative<port::Failure>(reply) && (now.kind_change != 0 || now.atomic_items != is_atomic))
       reply = port::Failure{{ErrorCode::in_doubt, "the bucket began to change its kind of items during this write"}};

@@ -55,7 +55,9 @@ Guard& Task::guard() const { return scheduler_.guard(); }
 // --- Core requests ---
 
 void Task::send(Purpose purpose, port::ClientRequest&& request, Then<port::ClientReply&&> then) {
+  // Once the client has its result, the operation must start nothing new.
   if (finished_) return;
+  // Every request passes here, so no task can write an item of the wrong kind unnoticed.
   if (gateway().access.has_atomic_items() && send_to_atomic_item(*this, request, then)) return;
   guard_item_write(gateway(), request, then);
   Budget& budget = gateway().budget;
@@ -88,6 +90,7 @@ void Task::attempt(port::ClientRequest&& request, Step&& step) {
 
 void Task::on_reply(Step& step, port::ClientReply&& reply) {
   --steps_;
+  // A late reply only releases the task: its continuation could produce a second result.
   if (finished_) return end_if_idle();
   if (step.reads) {
     const std::size_t bytes = payload_of(reply);
@@ -99,6 +102,7 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
     if (const auto retry = std::move(step.retry);
         retry && (meaning_of(code).retryable || code == ErrorCode::in_doubt)) {
       if (code == ErrorCode::unavailable) lower_level(*retry, write_level);
+      ensure(step.purpose != Purpose::client, "only the client repeats its own request");
       return attempt(std::move(*retry), std::move(step));
     }
     // Whatever became of an internal request, the client's key is unchanged.
@@ -193,6 +197,7 @@ Result<> Task::admit_output(std::size_t bytes) const { return scheduler_.admit_o
 // --- Results ---
 
 bool Task::emit(std::size_t index, port::ClientReply&& reply, BytesView key) {
+  // The signer of this part takes its key from the call.
   if (!key.empty()) call_.subject = key;
   Outcome outcome = scheduler_.outcome_of(std::move(reply));
   const bool failed = std::holds_alternative<port::Failure>(outcome);
@@ -214,6 +219,7 @@ void Task::finish(Outcome&& outcome) {
   end_if_idle();
 }
 
+/// Retires a finished task once no step points to it. It is destroyed later, because its code may still be running.
 void Task::end_if_idle() {
   if (steps_ == 0) scheduler_.ended_.splice(scheduler_.ended_.end(), scheduler_.tasks_, place_);
 }
