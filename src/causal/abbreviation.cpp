@@ -20,6 +20,7 @@ Seen abbreviate(const Seen& seen, std::size_t gaps_max) {
     if (dots.gaps().count <= gaps_max) {
       abbreviated.join(actor, dots);
     } else {
+      // Claiming too few dots only makes a peer send rows again. Claiming too many would make it withhold a write.
       abbreviated.join(actor, {dots.base(), {}});
       abbreviated.add(reference_to_set(actor, dots));
     }
@@ -30,6 +31,7 @@ Seen abbreviate(const Seen& seen, std::size_t gaps_max) {
 Seen resolve(Seen abbreviated, const Seen& own) {
   if (std::ranges::none_of(abbreviated.actors(), [](const auto& entry) { return may_be_reference(entry.second); }))
     return abbreviated;
+  // A reference hashes the actor, the base and the gaps, so it resolves only to the set that it has replaced.
   for (const auto& [actor, dots] : own.actors())
     if (abbreviated.contains(reference_to_set(actor, dots))) abbreviated.join(actor, dots);
   return abbreviated;

@@ -21,6 +21,7 @@ JoinCheck check_for_lost_row(const Object& ours, const Object& theirs) {
   // A value beside a tombstone may be a duplicate of the deleted write, which another replica has dropped.
   const bool only_values = ours.live() && std::ranges::none_of(ours.siblings, &Sibling::tombstone);
   if (!only_values || !join_is_empty(ours, theirs)) return JoinCheck::sound;
+  // A delete has a dot. If we know every dot that they know and still hold the values, there was no such delete.
   return ours.context.covers(theirs.context) ? JoinCheck::row_lost : JoinCheck::undecided;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ensure.hpp"
 #include "base/release.hpp"
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
@@ -28,6 +29,7 @@ std::size_t end_of_part(const std::vector<Sibling>& siblings, std::size_t from, 
 
 /// Returns the context without the siblings from `end` on and their actors' later dots.
 VersionVector context_before(const Object& object, std::size_t end) {
+  // A join takes a sibling that is covered but absent for replaced. So a part must cover none that is still to come.
   auto left_out = object.siblings.begin() + static_cast<std::ptrdiff_t>(end);
   std::vector<Dot> entries;
   for (Dot entry : object.context.entries()) {
@@ -50,6 +52,7 @@ Object first_part(Object object, std::size_t bytes_max) {
 }
 
 bool can_follow(const Object& part, const Object& stored, const Seen& seen) {
+  // The join keeps the stored sibling or drops a covered one, so a sibling without its value never enters a row.
   return std::ranges::all_of(part.siblings, [&](const Sibling& sibling) {
     return (sibling.flags & value_left_out) == 0 || stored.find(sibling.dot) != nullptr ||
            stored.context.covers(sibling.dot) || seen.base().covers(sibling.dot);
@@ -63,6 +66,8 @@ Parts::Parts(Object object, std::size_t bytes_max, std::size_t taken)
 
 Object Parts::next() {
   const std::size_t end = end_of_part(object_.siblings, next_, bytes_max_);
+  ensure(end > next_ || done(), "every part adds a sibling, however large");
+  // The context covers the earlier siblings, so the part lists them again, or the join would drop them.
   const auto first = object_.siblings.begin();
   Object part{.siblings = {first, first + static_cast<std::ptrdiff_t>(end)}, .context = context_before(object_, end)};
   leave_out_values(end);

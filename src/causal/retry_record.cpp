@@ -97,6 +97,8 @@ void RetryRecords::note(const Object& input) {
 
 void RetryRecords::apply_to(Object& result) const {
   if (records_.empty() || planted(Bug::retry_record_replaced)) return;
+  // A client's context covers the records that it has read, but a late attempt must still find them. Flags are only
+  // added, so replicas agree on them in any order of joins.
   for (const Sibling& record : records_) {
     const auto place = std::ranges::lower_bound(result.siblings, record.dot, {}, &Sibling::dot);
     if (place == result.siblings.end() || place->dot != record.dot)
@@ -105,8 +107,10 @@ void RetryRecords::apply_to(Object& result) const {
       place->flags |= record.flags;
   }
   std::vector<std::uint64_t> replaced;
+  // All attempts are one write to the client. Whoever has replaced one of them has replaced them all.
   for (const auto& [dot, request] : attempts_)
     if (result.find(dot) == nullptr && !has_only_attempts(result, request)) replaced.push_back(request);
+  // A late attempt has a dot that the replacing write did not cover. Only the mark keeps it from reviving the value.
   for (const Sibling& sibling : result.siblings) {
     const auto is_marked = [&](const Sibling& record) {
       return (record.flags & write_replaced_flag) != 0 && is_attempt_of(sibling, recorded_request(record));

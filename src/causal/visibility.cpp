@@ -46,6 +46,7 @@ bool competes(const Sibling& sibling, bool latest_bucket) {
 }
 
 const Sibling* winner_of(const Object& object, bool latest_bucket) {
+  // Dots break ties, so all replicas pick the same winner. Expired values compete too, or a loser would reappear.
   const Sibling* winner = nullptr;
   for (const Sibling& sibling : object.siblings)
     if (competes(sibling, latest_bucket) &&
@@ -120,6 +121,7 @@ std::uint64_t next_expiry(const Object& object) {
 bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket) {
   const std::size_t before = filled.siblings.size();
   const Sibling* winner = winner_of(filled, latest_bucket);
+  // Removal must not change what a reader sees, so the values that an expired winner hides go with it.
   const bool losers_go = winner != nullptr && has_expired(filled, *winner, now) && !planted(Bug::loser_uncovered);
   remove_siblings(filled, [&](const Sibling& sibling) {
     return is_value(sibling) && (has_expired(filled, sibling, now) || (losers_go && competes(sibling, latest_bucket)));
@@ -130,6 +132,7 @@ bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket) {
 }
 
 Bytes touch_targets(const Object& object, std::uint64_t now) {
+  // A touch must not revive a value that has expired and only awaits its removal.
   ByteWriter out(object.siblings.size() * target_bytes);
   for (const Sibling& sibling : object.siblings)
     if (is_value(sibling) && !has_expired(object, sibling, now)) write_target(out, sibling.dot);

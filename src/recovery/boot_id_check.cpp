@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "base/byte_stream.hpp"
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 
 namespace starling::recovery {
@@ -41,6 +42,7 @@ BootIdCheck::BootIdCheck(const storage::BootRecord& boot, Address peer, port::Ti
   const std::uint64_t start_before = in.varint();
   if (!in.finished()) return;
   announced_ = told;
+  // If the previous boot wrote this record, no release without boot ids has run since, and the record is complete.
   if (start_before + 1 == booted_.value) unknown_until_ = {};
 }
 
@@ -96,8 +98,10 @@ void BootIdCheck::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) 
 }
 
 void BootIdCheck::on_answer(const wire::BootIdQuery& answer, Instant now, port::Outbox& out) {
+  // The question is this boot's nonce, so an answer to an earlier boot confirms nothing.
   const bool expected = !answer.asks && answer.question == question_ && answer.cluster == cluster_;
   if (!expected || answer.node != self_ || verdict_ != Verdict::none) return;
+  // Only the other process itself proves a clone. A peer's word may be about a process that has crashed since.
   if (answer.speaker == self_) {
     if (!is_running(answer.state)) return;  // it is shutting down
     if (planted(Bug::copy_not_noticed)) return;
@@ -109,6 +113,7 @@ void BootIdCheck::on_answer(const wire::BootIdQuery& answer, Instant now, port::
     if (successors_.size() < others_.size()) successors_.insert(answer.speaker);
     return;
   }
+  // Each member counts once, and `latest_` only rises, so a repeated or late answer cannot hide a later boot.
   answers_.insert_or_assign(answer.speaker, answer);
   const auto rank = [](const wire::BootId& life) { return std::tie(life.generation, life.nonce); };
   if (rank(answer.life) > rank(latest_.life)) latest_ = answer;
@@ -132,17 +137,21 @@ void BootIdCheck::probe_duplicate(const wire::BootIdQuery& answer, Instant now, 
 bool BootIdCheck::is_ours(const wire::BootId& life) const {
   if (!life.generation || life.generation <= unknown_until_) return true;
   if (!announced_) return false;
+  // A boot id is stored before it is announced. Peers can thus lag behind this directory, but never be ahead of it.
   return life.nonce == announced_->nonce || life.generation < announced_->generation;
 }
 
 void BootIdCheck::conclude(Instant now) {
+  ensure(verdict_ == Verdict::none, "a verdict is final");
   if (duplicate_since_ && now < *duplicate_since_ + duplicate_timeout) return;
+  // Half of the other voters and this node are a majority.
   const auto confirmations = std::ranges::count_if(voters_, [this](NodeId voter) { return answers_.contains(voter); });
   const bool enough = answers_.size() == others_.size() ||
                       (2 * static_cast<std::size_t>(confirmations) >= voters_.size() && now >= begun_ + settling);
   const bool may_be_confirmed = is_ours(latest_.life) && answers_.size() + successors_.size() < others_.size();
   const bool given_up = now >= begun_ + (elsewhere_ && may_be_confirmed ? moved_timeout : answer_timeout);
   if (!enough && !given_up) return;
+  // One witness of an unknown boot outweighs any number of confirmations, and silence confirms nothing.
   if (!is_ours(latest_.life))
     verdict_ = Verdict::behind;
   else

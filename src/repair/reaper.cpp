@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
@@ -73,6 +74,9 @@ void Reaper::go_on(const PeerViews& views, Step& step) {
       queue_.erase(partition);
       continue;
     }
+    ensure(!step.view.ring.moving(partition), "no tombstone is reaped while a pending replica may lack it");
+    ensure(views.silent(step.view.ring, step.self, partition).empty(),
+           "reaping needs the watermark of every replica that is not excluded");
     const bool excludes = witnesses->size() + 1 < step.view.ring.preference_list(partition).size();
     const auto ticket = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged, excludes});
     under_way_.emplace(ticket.number, partition);

@@ -23,8 +23,10 @@ void EpochWatch::ask(Epoch epoch, const port::View& view, port::Outbox& out) con
 }
 
 void EpochWatch::on_message(NodeId from, const wire::EpochReport& report, const ring::Ring& ring, port::Outbox& out) {
+  // A late report can lower the entry. That errs on the safe side: the member is asked again.
   if (ring.find(from) != nullptr) confirmed_[from] = report.epoch;
   if (!report.reply_wanted) return;
+  // An answer names only a ring that this node has. A question about a later one waits for on_ring().
   if (report.epoch <= ring.epoch())
     out.send(from, wire::EpochReport{ring.epoch(), false});
   else if (askers_.size() < ring::members_max)

@@ -14,12 +14,14 @@ constexpr std::uint8_t incarnation_format = 1;
 }  // namespace
 
 void Incarnation::resume(BytesView record) {
+  // A restart alone forgets no vote, so the incarnation continues. An empty record reads as 0.
   ByteReader in(record);
   in.require(in.byte() == incarnation_format);
   value_ = planted(Bug::incarnation_not_saved) ? 0 : in.fixed64();
 }
 
 void Incarnation::renew(Random& random, port::Outbox& out) {
+  // The node stops voting at once, without waiting for the save: no ring names the new value.
   value_ = planted(Bug::incarnation_counted) ? value_ + 1 : random.nonzero();
   save(out);
 }
@@ -37,6 +39,7 @@ void Incarnation::save(port::Outbox& out) {
   record.byte(incarnation_format);
   record.fixed64(value_);
   unsaved_ = false;
+  // Only the latest save counts, because it replaces the record of any earlier one.
   saving_ = tickets_.next();
   out.store(saving_, storage::SaveRecord{record_name, std::move(record).take()});
 }
@@ -54,6 +57,7 @@ bool Incarnation::is_admitted_in(const ring::Ring& ring) const {
 
 std::vector<NodeId> Incarnation::electorate(const ring::Ring& ring) const {
   std::vector<NodeId> voters = ring.voters();
+  // This node may have helped to choose a ring and forgotten it. With its own vote, a majority could miss that ring.
   if (!is_admitted_in(ring) && voters.size() > 1 && !planted(Bug::admitted_by_own_vote)) std::erase(voters, self_);
   return voters;
 }

@@ -23,7 +23,9 @@ void VoterWatch::ask_all(port::Outbox& out) const {
 void VoterWatch::on_message(NodeId from, const wire::VoterReport& theirs, Instant now, port::Outbox& out) {
   book_.compare(from, theirs.epoch, theirs.ring_hash, out);
   book_.on_epoch_seen(from, theirs.epoch, now, out);
+  // A vote is stored before it is sent. If a peer has seen one that the disk lacks, the disk was rolled back.
   rolled_back_ |= votes_.has_forgotten(theirs.last_vote) && !planted(Bug::ring_vote_not_witnessed);
+  // Admission is relative to a ring, so a report about another epoch says nothing.
   if (!theirs.admitted && theirs.epoch == book_.epoch() && book_.ring()->find(from) != nullptr)
     unadmitted_until_[from] = now + voter_report_lifetime;
   if (!theirs.reply_wanted) return;

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "flow/control.hpp"
 #include "transfer/fed_together.hpp"
@@ -175,10 +176,12 @@ void Arrivals::heed(Lane& lane, Pull::Progress progress, Step& step) {
     retry_at_[partition] = step.view.now + step.config.retry;
     return;
   }
+  ensure(lane.pull.idle() && lane.pull.share().second == partition, "a source counts once its pull has ended");
   arrival.fetched_from.insert(lane.pull.peer());
   if (!complete(step.view.ring, partition, arrival.fetched_from)) {
     open_.insert(partition);
   } else if (!std::exchange(arrival.held, true)) {
+    ensure(held_ < expected_.size(), "each partition counts as arrived only once");
     ++held_;
   }
 }

@@ -1,5 +1,9 @@
 #include "transfer/heir.hpp"
 
+#include <algorithm>
+
+#include "base/ensure.hpp"
+
 namespace starling::transfer {
 
 void Heir::on_message(NodeId from, wire::LeftoverOffer offer, Step& step) {
@@ -21,6 +25,8 @@ bool Heir::on_storage(port::Ticket ticket, Result<storage::Answer>& found, Step&
 void Heir::answer(NodeId from, const wire::LeftoverOffer& offer, storage::SurveyAnswer& ours, Step& step) {
   auto theirs = from_wire(offer.views, step.view.ring.partitions_of(step.self));
   if (!theirs) return refuse(from, offer, {ErrorCode::stale_ring, "the ring has changed meanwhile"}, step);
+  ensure(std::ranges::equal(ours.partitions, *theirs, {}, &storage::PartitionSurvey::partition, &TheirView::partition),
+         "a former owner is released only by a survey of the same partition");
   wire::LeftoverReply reply{.request = offer.request, .error = {}, .covered = {}};
   Lacking lacking{from, {}};
   for (std::size_t i = 0; i < theirs->size(); ++i)

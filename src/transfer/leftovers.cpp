@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "port/rest.hpp"
 #include "transfer/views.hpp"
@@ -113,6 +114,8 @@ bool Leftovers::is_handed_over(PartitionId partition, const Leftover& leftover, 
 }
 
 void Leftovers::drop(PartitionId partition, Step& step) {
+  ensure(partitions_.at(partition).going || partitions_.at(partition).handed_over_at.has_value(),
+         "a partition is dropped only after its owners have all of it");
   const bool first = !std::exchange(partitions_.at(partition).going, true);
   const auto tokens = step.tokens_of(partition);
   const auto ticket = step.store(storage::DropPartition{partition, tokens.first, tokens.last, step.config.drop_rows});

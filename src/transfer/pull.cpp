@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
@@ -25,6 +26,7 @@ std::uint64_t bytes_of(const wire::PullReply& page) {
 }
 
 void Pull::begin(Share share, std::optional<causal::Seen> theirs, port::Step& step) {
+  ensure(idle() || (manner_.purpose == Purpose::barrier && share == share_), "a pull ends before the next begins");
   share_ = share;
   version_ = step.view.ring.version(share.second);
   wanted_ = std::move(theirs);
@@ -50,6 +52,7 @@ void Pull::on_timer(Pace& pace, port::Step& step) {
 }
 
 void Pull::ask(Pace& pace, port::Step& step) {
+  ensure(!at_end_, "the last page is committed even if it is empty, because it brings the source's seen");
   stage_ = Stage::pausing;
   if (step.view.now < pace.free_at()) return;
   stage_ = Stage::asked;
@@ -100,6 +103,7 @@ Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, p
 }
 
 Pull::Progress Pull::after_page(Pace& pace, port::Step& step) {
+  ensure(stage_ == Stage::merging && promised_.has_value(), "only a committed page completes a pull");
   if (gives_way_) pace.rest_after(step.view.now - merging_since_, step.view.now);
   if (at_end_) {
     stage_ = Stage::idle;
