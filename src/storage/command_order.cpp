@@ -44,6 +44,7 @@ void CommandOrder::remove(std::uint64_t number) {
 bool CommandOrder::blocks(std::uint64_t number, const Command& command) const {
   if (parked_.empty()) return false;
   const Footprint later = footprint_of(command);
+  // A parked write has had no effect and no acknowledgement, so a read may be ordered before it.
   if (later.key && !later.writes) return false;
   if (later.key && written_keys_.lower_bound({*later.key, 0}) != written_keys_.lower_bound({*later.key, number}))
     return true;

@@ -71,6 +71,7 @@ ItemChanges::Found ItemChanges::find(const ring::ItemRange& range, const Wanted&
     logs_.erase(any != logs_.end() ? any : logs_.begin());
   }
   Log& log = logs_[collection];
+  // A new log vouches for no dot that was seen before it. A watch that lacks one of those must walk the rows.
   if (log.collection != range.collection || log.life != partition.life)
     log = {range.collection, partition.life, partition.seen};
   log.used_ms = now_ms;
@@ -133,6 +134,7 @@ void ItemChanges::forget_oldest() {
     if (write.follows_all) dots.join(write.dot.actor, {write.dot.n, {}});
     dots.add(write.dot);
   };
+  // The dot moves from `writes` to `evicted`, so a watch that lacks it gets a walk rather than missing the write.
   add_to(log.evicted);
   if (write.deletes) add_to(log.evicted_deletes);
 }

@@ -19,6 +19,7 @@ void PendingChanges::add(const Command& command) {
     partitions_.erase(std::unique(partitions_.begin(), partitions_.end()), partitions_.end());
     return;
   }
+  // A command that is not listed hides everything, so a new one cannot expose unsynced changes by omission.
   if (const auto* page = std::get_if<MergePage>(&command))
     partitions_.push_back(page->partition);
   else if (const auto* reap = std::get_if<Reap>(&command))

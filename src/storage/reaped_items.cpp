@@ -36,6 +36,7 @@ Result<> ReapedItems::save(Engine& engine) {
 }
 
 void ReapedItems::raise(PartitionId partition, const causal::VersionVector& dots) {
+  // The bound never falls. One that is too high makes a watch start again; one that is too low hides a delete.
   if (of(partition).covers(dots)) return;
   dots_[partition].join(dots);
   unsaved_.insert(partition);

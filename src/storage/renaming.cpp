@@ -95,6 +95,7 @@ Result<> rename(Engine& engine, const Renaming& renaming) {
   if (!*renamed) return {};
   if (!identity.node) return fail(ErrorCode::malformed, "the node's identity in the data directory cannot be read");
   identity.node = renaming.node(identity.node);
+  // One transaction: a new node id with the old actors would issue the same dots as the original.
   Result<> done = engine.begin();
   if (done) done = save(engine, identity, records, **renamed);
   if (done) done = discard_actors(engine);

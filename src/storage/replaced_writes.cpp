@@ -31,6 +31,7 @@ void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, con
 bool ReplacedWrites::settle(causal::Object& result) {
   for (const Candidate& candidate : candidates_)
     if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, now_ms());
+  // All replacements are recorded by now, so the order of the siblings does not decide which attempts are dropped.
   bool changed = false;
   for (const Candidate& candidate : candidates_) {
     const bool may_drop = candidate.droppable || !causal::has_attempt(result, candidate.request);
@@ -60,6 +61,7 @@ bool ReplacedWrites::contains(std::uint64_t generation, const ring::Key& key, st
 
 std::uint64_t ReplacedWrites::complete_since_ms(std::uint64_t generation, const ring::Key& key,
                                                 std::uint64_t request) const {
+  // A miss proves that the write was not replaced only for the time in which no entry can have been forgotten.
   return std::max(cleared_, replaced_.next_evicted(write_fingerprint(generation, key, request)));
 }
 

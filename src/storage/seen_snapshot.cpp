@@ -46,6 +46,7 @@ Result<> SeenSnapshots::load(Engine& engine) {
     const BytesView bytes = unseal_record(name, sealed).value_or(BytesView());
     const auto partition =
         static_cast<std::uint16_t>(std::strtoul(name.c_str() + seen_record_prefix.size(), nullptr, 10));
+    // Without a damaged snapshot the state claims fewer dots, and anti-entropy brings their rows again.
     if (auto seen = causal::decode_seen(bytes))
       snapshots_[{partition}] = {*std::move(seen), causal::reference_to(hash64(bytes)), bytes.size()};
   }
@@ -78,6 +79,7 @@ Bytes SeenSnapshots::encode_since(const Snapshot& snapshot, PartitionId partitio
 Result<Bytes> SeenSnapshots::encode(Engine& engine, PartitionId partition, const causal::PartitionState& state) {
   const causal::Seen& seen = state.seen();
   auto found = snapshots_.find(partition);
+  // A state can only add to its snapshot. If `seen` has shrunk, the snapshot would claim writes that are gone.
   if (found != snapshots_.end() && (has_no_gaps(seen) || !seen.covers(found->second.seen))) {
     snapshots_.erase(std::exchange(found, snapshots_.end()));
     if (auto erased = engine.save_record(snapshot_record(partition), {}); !erased)
@@ -90,6 +92,7 @@ Result<Bytes> SeenSnapshots::encode(Engine& engine, PartitionId partition, const
   Snapshot& snapshot = snapshots_[partition];
   snapshot.spent += excess;
   if (snapshot.spent < std::max(snapshot.bytes, snapshot_spent_min)) return encoded;
+  // The snapshot and the state that refers to it are saved in one transaction.
   Bytes whole = causal::encode(seen);
   snapshot = {seen, causal::reference_to(hash64(whole)), whole.size()};
   if (auto saved = save_sealed_record(engine, snapshot_record(partition), std::move(whole)); !saved)

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/visibility.hpp"
 #include "storage/outline.hpp"
@@ -79,6 +80,8 @@ class ExpirySearch {
       } else if (!complete_to) {
         return std::unexpected(std::move(complete_to.error()));
       } else {
+        // A leaf's deadline is a lower bound for its rows. A deferred scan has not seen them all, and must not raise
+        // it.
         leaves.save(index, position_, **complete_to);
         if (!(*complete_to)->bytes.empty()) answer_.resume_after = **std::move(complete_to);
       }
@@ -94,6 +97,7 @@ class ExpirySearch {
   /// Expired rows stay in their leaf's deadline: their removal may fail.
   Result<Result<ring::Key>> read(PartitionIndex& index, const causal::Seen& seen, DueLeaves& leaves,
                                  std::uint64_t due) {
+    ensure(answer_.rows.size() < keys_max_, "a search reads only while its answer has space");
     const auto may_be_due = [&](Token token, const RowSummary& summary) {
       ++summaries_;
       if (summary.expiry_s != 0 && summary.expiry_s <= std::max<std::uint64_t>(due / 1000, 1)) {
@@ -122,6 +126,7 @@ class ExpirySearch {
       leaves.note(key.token, deadline);
       if (deadline == 0 || deadline > due) return RowPage::Verdict::passed_over;
       if (planted(Bug::expired_not_hashed)) index.change(key, {.sum = share_of(key.token, *object).sum}, {});
+      // The row is only a candidate: another replica may hold a touch that extends its life.
       answer_.rows.push_back({key, causal::fill(*std::move(object), seen)});
       return RowPage::Verdict::taken;
     });

@@ -2,6 +2,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "causal/codec.hpp"
 #include "storage/shard.hpp"
 
@@ -42,8 +43,10 @@ bool may_add_row(const Command& command) {
 
 std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span<Command> commands,
                                                  std::span<Attempt> attempts) {
+  // The batch was one transaction, so none of its answers stands. Each command fails unless it runs again.
   std::vector<Result<Answer>> answers(commands.size(), std::unexpected(failure));
   for (std::size_t i = 0; i < attempts.size(); ++i) {
+    // A retry must not overtake a parked command either.
     if (!attempts[i].parked && order_.blocks(attempts[i].number, commands[i])) park(commands[i], attempts[i]);
     if (attempts[i].parked) answers[i] = Done{};
   }
@@ -60,8 +63,10 @@ std::vector<Result<Answer>> Shard::answer_failed(const Error& failure, std::span
 /// Retries the eligible commands as one transaction, or singly if that does not fit. Keeps no hints: for small keys
 /// they would take more space than the deletes free, and anti-entropy covers them.
 void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answer>> answers) {
+  ensure(!poison_, "a shard whose storage has failed writes nothing more");
   std::vector<Command> chosen;
   std::vector<std::size_t> places;
+  // Even a delete takes space at first. The rest of a low reserve is for the work that gives space back.
   const bool is_low = engine_->is_reserve_low();
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (answers[i] || !may_use_reserve(commands[i]) || (is_low && may_add_row(commands[i]))) continue;
@@ -73,6 +78,8 @@ void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answe
     auto went = transact(std::span(chosen).subspan(first, count), done);
     if (went) went = engine_->commit();
     if (!went) return undo(went.error());
+    // As in any batch, a command is acknowledged only after its commit.
+    ensure(done.size() == count, "a transaction answers each of its commands");
     for (std::size_t i = 0; i < count; ++i) answers[places[first + i]] = std::move(done[i]);
   };
   if (chosen.empty() || !begin_on_reserve()) return;

@@ -49,6 +49,7 @@ Result<> check_put(const causal::Object& stored, const Put& put) {
     if (before >= put.siblings_max && (causal::is_touch(old) || causal::has_expired(stored, old, put.now))) ++uncounted;
     bytes += causal::value_size(old);
   }
+  // Joins can take a key beyond its limits. Only growth is refused, so that a client can always resolve the siblings.
   if ((count - uncounted > put.siblings_max || count > expired_factor * put.siblings_max) && count > before)
     return fail(ErrorCode::too_many_siblings, fmt::format("the key has {} siblings: {}", before, advice));
   if (bytes > sibling_bytes_max && bytes > value_bytes(stored))
@@ -61,6 +62,7 @@ Result<> check_put(const causal::Object& stored, const Put& put) {
 Result<> check_join(const causal::Object& stored, const causal::Seen& seen, const causal::Object& incoming) {
   if (!causal::can_follow(incoming, stored, seen))
     return fail(ErrorCode::not_ready, "earlier parts of the object are missing");
+  // The limits of a put do not apply: these writes may be acknowledged already, and replicas must converge.
   if (value_bytes(stored) + value_bytes(incoming) <= row_bytes_max) return {};
   std::size_t bytes = bytes_that_stay(stored, incoming);
   for (const causal::Sibling& sibling : incoming.siblings)

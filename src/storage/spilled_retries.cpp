@@ -21,6 +21,7 @@ std::uint64_t id_of(const ring::Key& key, std::uint64_t request) { return hash_w
 std::uint64_t found_nothing_id(const ring::Key& key, std::uint64_t request) { return ~id_of(key, request); }
 
 bool may_spill(const causal::Sibling& sibling) {
+  // Every attempt of a write in the set is dropped, so the record of a write that is still current stays in its row.
   return causal::is_retry_record(sibling) && (sibling.flags & causal::write_replaced_flag) != 0;
 }
 

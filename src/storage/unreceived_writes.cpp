@@ -27,6 +27,7 @@ void UnreceivedWrites::on_stored(const causal::VersionVector& context, const cau
     for (Gap& gap : gaps) gap.first = first_missing(dot.actor, gap.first, gap.last, seen);
     std::erase_if(gaps, [](const Gap& gap) { return gap.first > gap.last; });
     if (gaps.size() == gaps_max) {
+      // The later time errs on the safe side: more retries end in doubt, and none applies twice.
       gaps[1].first = gaps[0].first;
       gaps.erase(gaps.begin());
     }

@@ -10,6 +10,7 @@ UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Re
   UnsyncedPuts puts;
   std::bitset<ring::partitions_max> has_issued;
   for (std::size_t i = 0; i < commands.size(); ++i) {
+    // The tombstones of expired values take dots too, so a put after them is not its partition's first.
     if (const auto* remove = std::get_if<RemoveExpired>(&commands[i]))
       for (const Put& removal : remove->puts) has_issued.set(removal.partition.value);
     const auto* put = std::get_if<Put>(&commands[i]);

@@ -10,6 +10,7 @@ namespace starling::storage {
 Result<> Verification::load(Engine& engine) {
   const auto stored = load_sealed_record(engine, record_name);
   if (!stored) return std::unexpected(stored.error());
+  // `last_stamp_` keeps counting, so a comparison from before a rolled-back batch confirms nothing.
   stamps_.clear();
   for (ByteReader in(*stored); !in.failed() && !in.finished();) invalidate({static_cast<std::uint16_t>(in.varint())});
   changed_ = false;

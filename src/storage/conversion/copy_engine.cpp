@@ -130,6 +130,7 @@ class EngineCopier {
       rows.reserve(page->rows.size());
       for (auto& [key, row] : page->rows) rows.push_back({&key, std::move(row)});
       if (!rows.empty()) state_.after = *rows.back().key;
+      // The checkpoint commits with its rows, so a resumed copy neither skips a row nor inserts one twice.
       auto done = write([&] {
         auto inserted = to_.insert_all(rows);
         return inserted ? to_.save_record(copy_record, encode_copy_state(state_)) : inserted;

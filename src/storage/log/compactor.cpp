@@ -44,6 +44,7 @@ Run take_run(BytesView& entries) {
 
 Result<> Compactor::resume() {
   const Place place = store_.index(own_table).find(oldest_slot);
+  // The log itself names its oldest segment. That tells a compacted segment from a lost one.
   if (!place) return store_.log().remove_before(1);
   Bytes bytes;
   const auto entry = store_.read(place, bytes);
@@ -80,6 +81,8 @@ Result<bool> Compactor::compact(std::uint64_t bytes, bool may_defer) {
 /// Copies the live entries of the next `bytes` in one transaction. Returns the offset reached.
 Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t bytes, bool may_defer) {
   Log& log = store_.log();
+  ensure(segment == log.oldest(), "an erasure is dropped only when no older segment can hold its key");
+  ensure(segment < log.newest(), "copies go to another segment than the one that is removed");
   std::uint32_t at = offset_;
   Bytes buffer;
   auto done = store_.begin();
@@ -91,6 +94,7 @@ Result<std::uint32_t> Compactor::move_piece(std::uint32_t segment, std::uint64_t
     done = frame ? move(*frame, segment, at) : std::unexpected(frame.error());
     if (done) at = frame->next;
   }
+  // The segment is given up in the frame of its last copies, so no crash can keep the one without the other.
   if (done && at >= log.end_of(segment))
     done = store_.write({.table = own_table, .id = oldest_slot, .key = {}, .row = encode_varint(segment + 1)});
   if (done) done = store_.commit();
@@ -118,6 +122,7 @@ Result<> Compactor::move(const Log::FrameAt& frame, std::uint32_t segment, std::
     std::array<Place, Run::size_max> newest;
     store_.index(run.entries.front().table).find_all({run.ids.data(), run.size}, newest);
     for (std::size_t i = 0; i < run.size; offset += run.bytes[i++]) {
+      // On replay the last entry of a key wins. Copying any but the indexed entry would undo a later write.
       if (newest[i].segment != segment || newest[i].offset != offset) continue;
       if (auto written = store_.write(run.entries[i]); !written) return written;
     }

@@ -99,6 +99,7 @@ Result<DamageMap> map_damage(Files& files, Position proven) {
     end = {number, scan->end};
     last_checksum = scan->last_checksum;
   }
+  // The open end counts as a gap, so that every entry has a horizon (row_contexts.hpp).
   map.gaps.push_back({end, {std::numeric_limits<std::uint32_t>::max(), 0}});
 
   const auto is_compacted = [oldest](std::uint32_t number) { return number < oldest; };

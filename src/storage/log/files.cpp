@@ -60,6 +60,7 @@ Result<> replace_checksummed(Files& files, const std::string& name, Bytes conten
   const std::string temporary = name + ".new";
   const auto file = files.open(temporary);
   if (!file) return std::unexpected(file.error());
+  // The content is durable before it gets the name, so a crash leaves either the old file or the whole new one.
   auto done = (*file)->truncate(0);
   if (done) done = (*file)->write(0, content);
   if (done) done = (*file)->sync();

@@ -108,6 +108,7 @@ Result<> FreeSpace::compact(std::uint64_t bytes) {
   stuck_at_.reset();
   Log& log = store_.log();
   log.use_reserve(true);
+  // Compaction writes before it frees. Without the reserve, a full disk could never become less full.
   const auto compacted = compactor_.compact(bytes, !full_ && headroom() > 8 * segment_bytes_);
   log.use_reserve(false);
   if (log.reserve().held() < reserve_bytes_ && !hold(reserve_bytes_)) log.reserve().refill(reserve_bytes_);

@@ -80,6 +80,9 @@ Result<> Log::prepare() {
 }
 
 Result<> Log::create(std::uint32_t number) {
+  // Recovery accepts a torn end only in the newest segment, and reads no further back than a hole in the numbers.
+  ensure(segments_.empty() || proven_ == next().offset, "a segment is durable before the next one exists");
+  ensure(segments_.empty() || number == newest() + 1, "segments are numbered without holes");
   Random random(options_.seed ^ last_.checksum ^ number);
   Segment segment{.file = {},
                   .head = {.segment = number, .mark = make_mark(random.next(), number), .previous = last_.checksum},
@@ -132,6 +135,7 @@ Result<> Log::append(Bytes& frame) {
   Segment& segment = segments_.rbegin()->second;
   const std::size_t size = frame.size();
   if (auto fits = check_reserve(size); !fits) return fits;
+  // The frame claims only the bytes that a sync has confirmed. Recovery takes a bad frame among those for damage.
   const std::uint64_t checksum = seal_frame(frame, segment.head.mark, {.previous = last_.checksum, .proven = proven_});
   const std::uint64_t end = segment.end + frame.size();
   ensure(end <= std::numeric_limits<std::uint32_t>::max(), "a segment is smaller than 4 GiB");
@@ -140,6 +144,7 @@ Result<> Log::append(Bytes& frame) {
   if (done) cache_.on_appended(newest(), segment.end, frame);
   frame.resize(size);
   if (!done) return done;
+  // The end moves only after a complete write, so the next frame overwrites the remains of a failed one.
   bytes_ += end - segment.end;
   written_ += end - segment.end;
   last_ = {.checksum = checksum, .offset = segment.end};
@@ -187,10 +192,12 @@ void Log::mark_cold(const Place& place) {
 
 Result<> Log::sync() {
   Segment& segment = segments_.rbegin()->second;
+  // A failed sync is final. The kernel may have dropped the dirty pages, and a second sync would succeed without them.
   if (!sound_) return sound_;
   if (proven_ == segment.end) return check_newest();
   auto synced = wait_for([&] {
     auto done = segment.file->sync();
+    // A sync also succeeds on a deleted file, which the next start would not find.
     if (done) done = check_file(segment);
     if (done)
       for (const Place& place : cold_) segment.file->evict(place.offset, place.size);
@@ -213,6 +220,7 @@ Result<> Log::write_proof() {
   end_at_proof_ = next().begin();
   Segment& segment = segments_.rbegin()->second;
   Bytes proof(frame_header_bytes, '\0');
+  // The inverted checksum keeps the proof out of the chain, so replay never takes it for a commit.
   seal_frame(proof, segment.head.mark, {.previous = ~last_.checksum, .proven = proven_});
   auto written = write(segment, next_block(segment.end), proof);
   if (!written && written.error().code == ErrorCode::disk_full) return {};
@@ -289,6 +297,7 @@ Result<> Log::remove_before(std::uint32_t number) {
   if (number < oldest())
     return fail(ErrorCode::storage_failed, fmt::format("{} is missing", name_of(segment_prefix, number)));
   ensure(number <= newest(), "the newest segment stays");
+  ensure(proven_ == next().offset, "the copies of a segment's live entries are durable before it is removed");
   std::map<std::uint32_t, std::uint64_t> sizes;
   while (oldest() < number) {
     sizes.emplace(oldest(), segments_.begin()->second.file_bytes);

@@ -110,7 +110,7 @@ Result<std::unique_ptr<LogEngine>> LogEngine::open(std::unique_ptr<log::Files> f
 
 LogEngine::LogEngine(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
-/// What cannot be saved the next start reads from the log.
+/// Saves the index. If that fails, the next start replays the log.
 LogEngine::~LogEngine() {
   rollback();
   log::Store& store = *state_->store;
@@ -351,6 +351,7 @@ Result<> LogEngine::update_manifest(Pace pace) {
   state_->manifest_end = end;
   auto current = load_records();
   if (!current) return std::unexpected(std::move(current.error()));
+  // The manifest may outlive a later run, so it must not vouch for a clean stop.
   std::erase_if(*current, [](const Record& record) {
     return record.first == clean_stop_record || is_transient_record(record.first);
   });

@@ -65,6 +65,7 @@ class Replay {
       const bool has_frames = bytes->find_first_not_of('\0', head_bytes) != Bytes::npos;
       return is_newest && !is_start && !has_frames ? Result<>{} : damaged(number, 0);
     }
+    // A segment was synced before its successor was created, so a mismatch cannot be a torn write.
     if (!is_start && !found_.segments.empty() && head->previous != found_.last.checksum)
       return damaged(number - 1, found_.segments.rbegin()->second.end);
     Segment& segment = found_.segments[number];
@@ -88,6 +89,7 @@ class Replay {
   void read_frames(Segment& segment, BytesView bytes) {
     while (segment.end < bytes.size()) {
       const auto frame = open_frame(bytes.substr(segment.end), segment.head.mark);
+      // A transaction is one frame, and replay ends at the first bad one. The result is a prefix of the commits.
       if (!frame || frame->previous != found_.last.checksum) return;
       visit_entries(segment.head.segment, bytes, frame->entries, visit_);
       found_.last = {.checksum = frame->checksum, .offset = segment.end};
@@ -133,6 +135,7 @@ Result<Recovered> recover(Files& files, const std::optional<LogStart>& start, Po
   if (!found) return found;
   const auto newest = found->segments.rbegin();
   const Position end = found->segments.empty() ? Position{} : Position{newest->first, newest->second.end};
+  // A log that has lost whole frames at its end looks intact. Only the manifest or a saved index can expose it.
   if (end >= proven) return found;
   return fail(ErrorCode::storage_failed, fmt::format("the end of the log is missing: it had reached byte {} of {}",
                                                      proven.offset, name_of(segment_prefix, proven.segment)));

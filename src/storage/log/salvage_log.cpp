@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "ring/ring.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/log/damage.hpp"
@@ -40,6 +41,7 @@ class LogSalvage {
     if (done) done = saved_contexts ? resume(*saved_contexts) : stage_metadata();
     if (done) done = stage_segments();
     if (done) done = files_.sync_names();
+    // Both describe the old log. They must be gone for good before the staged segments take its names.
     if (done) done = remove_files(files_, {index_prefix, manifest_file});
     if (done) done = files_.sync_names();
     if (done) done = files_.rename(staging_marker, install_marker);
@@ -111,6 +113,7 @@ class LogSalvage {
     if (done) done = open_staged();
     if (!done) return done;
 
+    // The log is in order of time, so a gap may have held any key.
     Bytes lost = encode_ranges({every_token});
     seal(lost, hash64(lost_ranges_record));
     records_[Token{hash64(lost_ranges_record)}] = {lost_ranges_record, lost};
@@ -118,11 +121,14 @@ class LogSalvage {
     for (const auto& [token, record] : records_)
       if (!record.second.empty())
         staged_.add({.table = {TableId::Kind::records}, .id = {token}, .key = record.first, .row = record.second});
+    // States start empty. The old `seen` would pass lost rows off as deleted, and the old counter could issue a dot
+    // twice. A partition that was being dropped has lost rows on purpose, and keeps its mark.
     for (const auto& [partition, dropping] : is_dropping_) {
       const Bytes state = dropping ? encode_going(partition) : encode_kept(partition, {});
       staged_.add({.table = {TableId::Kind::states}, .id = {Token{partition.value}}, .key = {}, .row = state});
     }
     done = staged_.sync();
+    // The contexts come from segments that the next phase removes, so they are saved first.
     return done ? replace_checksummed(files_, staging_marker, contexts_.encode()) : done;
   }
 
@@ -135,6 +141,7 @@ class LogSalvage {
 
   /// Removes segments strictly oldest first, so that a resumed salvage uncovers no replaced entry.
   Result<> stage_segments() {
+    ensure(std::ranges::is_sorted(damage_.segments), "segments are salvaged oldest first");
     const auto stage_if_live = [this](const Place& place, const Entry& entry) {
       if (indexes_[entry.table].find(entry.id) == place) stage(place, entry);
     };
@@ -142,6 +149,7 @@ class LogSalvage {
       auto done = files_.sync_names();
       if (done) done = visit_intact(files_, segment, stage_if_live);
       if (done && damage_.damaged.contains(segment)) done = stage_from_gaps(segment);
+      // A crash between the sync and the removal only stages the same entries again.
       if (done) done = staged_.sync();
       if (done) done = retire(segment);
       if (!done) return done;

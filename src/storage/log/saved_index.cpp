@@ -52,6 +52,7 @@ Result<IndexWriter> IndexWriter::begin(Files& files, Log& log) {
   if (!file) return std::unexpected(std::move(file.error()));
   writer.file_ = *std::move(file);
 
+  // The start of replay is fixed before any slot is read, so replay covers every write that the slots may miss.
   const LogStart start = log.end();
   ByteWriter out(frame_header_bytes + varint_bytes_max * (5 + 2 * start.ends.size()));
   out.bytes(Bytes(frame_header_bytes, '\0'));
@@ -142,6 +143,7 @@ Result<> IndexWriter::write_names(const NameIndex& names, std::size_t slots) {
 
 /// Syncs incrementally, to keep the final sync short.
 Result<> IndexWriter::write(Bytes frame) {
+  ensure(!is_whole_, "nothing follows the last frame of an index");
   last_checksum_ = seal_frame(frame, index_mark, {.previous = last_checksum_});
   auto done = file_->write(end_, frame);
   end_ += frame.size();
@@ -161,6 +163,7 @@ Result<> IndexWriter::finish() {
 }
 
 Result<> IndexWriter::shorten_older() {
+  ensure(is_whole_, "an older index stays until the new one is durable");
   const std::string name = name_of(index_prefix, older_.back());
   const auto file = files_->open(name);
   const auto size = file ? (*file)->size() : std::unexpected(file.error());
@@ -303,6 +306,7 @@ Result<SavedIndex> load_index(Files& files, std::uint32_t oldest) {
     auto saved = file ? IndexReader(**file).run() : std::nullopt;
     if (!saved) continue;
     saved->proven = proven = std::max(proven, saved->proven);
+    // Replay must see every write since the index began. A compacted segment has taken its erasures with it.
     if (saved->start->segment >= oldest && has_reached(files, *saved->start)) return *std::move(saved);
   }
   return SavedIndex{.proven = proven};

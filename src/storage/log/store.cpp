@@ -42,6 +42,7 @@ Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const L
   if (!segments) return std::unexpected(segments.error());
   auto saved = load_index(*store->files_, segments->empty() ? 0 : segments->front());
   if (!saved) return std::unexpected(std::move(saved.error()));
+  // An index is only a shortcut, and can be discarded. Its proof of how far the log had come must stay.
   if (!saved->has_summaries) *saved = SavedIndex{.proven = saved->proven};
   store->labels_ = std::move(saved->labels);
   store->names_ = std::move(saved->names);
@@ -51,7 +52,11 @@ Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const L
   auto log = Log::open(*store->files_, options, saved->start, proven, [&](const Place& place, const Entry& entry) {
     store->set(entry.table, entry.id, entry.erased ? Place{} : place, store->labels_.label_of(entry));
     // Names and slots were saved at different times, so the slot does not tell whether the name is there.
-    if (entry.is_item()) entry.erased ? store->names_.erase(entry.key) : store->names_.insert(entry.key);
+    if (!entry.is_item()) return;
+    if (entry.erased)
+      store->names_.erase(entry.key);
+    else
+      store->names_.insert(entry.key);
   });
   if (!log) return std::unexpected(std::move(log.error()));
   store->log_.emplace(*std::move(log));
@@ -75,6 +80,7 @@ Result<> Store::confirm_end() {
 
 Result<> Store::begin() {
   ensure(!in_transaction_, "one transaction at a time");
+  // The segment is chosen now, because the index points to the frame's future place from the first write on.
   if (auto ready = log_->prepare(); !ready) return ready;
   if (frame_.capacity() > frame_bytes_kept) release(frame_);
   frame_.assign(frame_header_bytes, '\0');
@@ -102,6 +108,7 @@ Result<> Store::commit() {
 
 void Store::rollback() {
   in_transaction_ = false;
+  // The log has nothing of the transaction. Undoing in reverse also restores a slot that was changed twice.
   for (; !changes_.empty(); changes_.pop_back()) {
     const auto& [table, id, before, label, item_at, item_bytes] = changes_.back();
     set(table, id, before, label, BytesView(frame_).substr(item_at, item_bytes));
@@ -110,6 +117,7 @@ void Store::rollback() {
 
 /// Gives up on a full disk; the next start then replays more of the log.
 Result<> Store::save_index(std::size_t slots) {
+  ensure(!in_transaction_, "a saved index names only committed entries");
   if (!index_writer_) {
     const std::uint64_t written = log_->written();
     auto begun = IndexWriter::begin(*files_, *log_);
@@ -137,6 +145,8 @@ Result<> Store::remove_stale_index() {
 }
 
 Result<> Store::save_manifest(std::vector<Engine::Record> records) {
+  ensure(!in_transaction_, "a manifest holds only committed records");
+  // A start refuses a log that ends before the manifest says, so the manifest must never be ahead of the disk.
   if (auto synced = sync(); !synced) return synced;
   const Manifest manifest{.end = log_->next().begin(), .records = std::move(records)};
   return log_->wait_for([&] { return write_manifest(*files_, manifest); });

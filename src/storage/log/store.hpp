@@ -100,8 +100,8 @@ class Store {
   struct ItemScanner;
   Store() = default;
 
-  /// Returns where the current transaction's frame will be written.
   Result<> confirm_end();
+  /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
   std::optional<Index::Slot> only_slot(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
