@@ -45,7 +45,10 @@ api::WriteOptions options_for(const Environment& environment, const ExportedKey&
 
 /// Calls `request` with the item's collection, or with the client for a plain key.
 void in_space_of(const Environment& environment, const ExportedKey& item, const auto& request) {
-  item.collection.empty() ? request(environment.client) : request(environment.client.collection(item.collection));
+  if (item.collection.empty())
+    request(environment.client);
+  else
+    request(environment.client.collection(item.collection));
 }
 
 void import_atomic(const Environment& environment, Existing existing, ExportedKey item,

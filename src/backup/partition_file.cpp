@@ -107,7 +107,10 @@ Outcome<> PartitionWriter::write(const std::vector<Record>& records) {
 
 void PartitionWriter::write_index_part(const Record& record) {
   const Bytes& state = record.states.front();
-  blocks_.encrypts() ? blocks_.write_note(state) : blocks_.write(encode_block({&record, 1}));
+  if (blocks_.encrypts())
+    blocks_.write_note(state);
+  else
+    blocks_.write(encode_block({&record, 1}));
   const RowIndex part = decode_index(state).value();
   const std::uint64_t last =
       std::max(part.rows.empty() ? 0 : part.rows.back().token, part.dropped.empty() ? 0 : part.dropped.back());

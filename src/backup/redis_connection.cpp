@@ -10,9 +10,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "redis/dump.hpp"
-#include "redis/resp.hpp"
-#include "redis/words.hpp"
+#include "redis/encoding/dump.hpp"
+#include "redis/encoding/resp.hpp"
+#include "redis/encoding/words.hpp"
 #include "security/secret.hpp"
 
 namespace starling::backup {
@@ -124,7 +124,12 @@ RedisReply RedisConnection::next() {
 
 RedisReply RedisConnection::read_reply(int depth) {
   using Kind = RedisReply::Kind;
-  while (status_ && !input_.contains("\r\n")) input_.size() > reply_line_max ? abandon(not_redis) : receive();
+  while (status_ && !input_.contains("\r\n")) {
+    if (input_.size() > reply_line_max)
+      abandon(not_redis);
+    else
+      receive();
+  }
   if (!status_) return {};
   const std::string line = input_.substr(0, input_.find("\r\n"));
   input_.erase(0, line.size() + 2);

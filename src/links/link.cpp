@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "port/outbox.hpp"
 #include "wire/codec.hpp"
 
@@ -87,6 +88,7 @@ std::size_t Link::write(const wire::Message& message) {
 }
 
 void Link::send_frames(BytesView frames) {
+  ensure(version_ != 0, "queued frames wait until the hellos have settled the version");
   keepalive_.on_sent(false);
   const std::size_t before = socket_->output().size();
   if (version_ == wire::newest_version)
@@ -117,6 +119,8 @@ void Link::close() {
 }
 
 void Link::retire() {
+  ensure(up_ && !retiring(), "only an established link is retired, and only once");
+  // The stream is ordered, and the peer sends no message after its answer. So that answer proves that none is lost.
   awaits_drain_ = true;
   retire_by_ = driver_.now() + retire_timeout;
   write_keepalive(wire::StreamPing{.sequence = retire_sequence});
@@ -255,6 +259,7 @@ bool Link::on_ack(const wire::StreamAck& ack) {
 void Link::on_hello_frame(BytesView body) {
   auto hello = wire::decode_hello(body);
   if (!hello) return refuse(hello.error());
+  // Every later message, and so every vote, is attributed to the node that the hello names.
   if (const auto proven = socket_->proven_id(); proven && *proven != hello->node)
     return refuse({ErrorCode::unauthenticated, fmt::format("its certificate is for node {} but its hello names node {}",
                                                            to_string(*proven), to_string(hello->node))});

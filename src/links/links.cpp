@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "links/undelivered.hpp"
+#include "base/ensure.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::links {
@@ -26,6 +26,18 @@ constexpr std::size_t pending_max = 256;
 constexpr Duration rejection_shown_for = 1min;
 constexpr std::size_t links_max = 8192;
 constexpr int small_pings_per_tick = 2;
+
+/// Returns a synthetic reply to a message that never left this node, or nullopt if PeerDisconnected suffices. A
+/// forwarded write is refused, so that another replica can take it at once.
+std::optional<wire::Message> answer_to_undelivered(const wire::Message& message) {
+  if (const auto* forward = std::get_if<wire::AtomicForward>(&message))
+    return wire::AtomicOutcome{forward->request, Error{ErrorCode::unavailable, "a replica cannot be reached"}};
+  const auto* write = std::get_if<wire::ForwardWrite>(&message);
+  if (write == nullptr) return std::nullopt;
+  wire::ForwardReply answer{.request = write->request, .result = {}};
+  answer.result.error = Error{ErrorCode::unavailable, "the coordinating replica cannot be reached"};
+  return answer;
+}
 
 }  // namespace
 
@@ -68,6 +80,7 @@ std::size_t Links::send(NodeId to, const wire::Message& message) {
   Peer& peer = peer_of(to);
   if (peer.link != nullptr) {
     const auto bytes = peer.link->send(message);
+    // Once a link has taken a message, it may arrive. So this reports a disconnection, and never a refusal.
     if (!bytes) on_lost(*peer.link, "its send buffer is full");
     return bytes.value_or(0);
   }
@@ -214,6 +227,8 @@ Candidate Links::candidate_of(const Link& link) const {
 }
 
 void Links::on_up(Link& link) {
+  ensure(link.theirs().node != ours_.node, "a node takes neither itself nor its clone for a peer");
+  ensure(link.up(), "a peer's link has finished its handshake");
   Bytes waiting = claim_waiting(link);
   Peer& peer = peer_of(link.theirs().node);
   if (peer.dialled != nullptr) on_lost(*std::exchange(peer.dialled, nullptr), "the other end dialled too");
@@ -260,6 +275,7 @@ Bytes Links::claim_waiting(Link& link) {
 }
 
 void Links::on_message(Link& link, wire::Message&& message) {
+  // On a disconnection the core forgets what the peer has claimed. A dropped link must not bring such claims back.
   if (lost_.empty() || !is_lost(link)) driver_.deliver(link.theirs().node, std::move(message));
 }
 
@@ -343,6 +359,7 @@ void Links::dial_failed(Peer& peer, bool unwanted) {
   peer.next_dial = driver_.now() + peer.pause;
   peer.awaited = unwanted && peer.pause <= unwanted_pause_max;
   if (peer.awaited) return;
+  // These frames never reached a socket, and are discarded here. A write among them can safely go to another replica.
   fail_undelivered(peer.node, std::exchange(peer.waiting, Bytes()));
   report_disconnected(peer);
 }

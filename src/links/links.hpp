@@ -20,7 +20,7 @@ namespace starling::links {
 /// A node's peer connections: one bidirectional link per peer.
 ///
 /// Links are dialled on demand, and messages wait in a bounded queue. A failed dial drops the queue, delivers the
-/// replies of undelivered.hpp and then PeerDisconnected. The peer is then redialled with backoff, because the node
+/// refusals of forwarded writes and then PeerDisconnected. The peer is then redialled with backoff, because the node
 /// sends nothing to unreachable peers.
 ///
 /// Links in use ping for themselves. Idle links share a fixed number of pings per tick, so idle traffic does not grow

@@ -1,4 +1,4 @@
-links_sources = files('choice.cpp', 'link.cpp', 'links.cpp', 'links_report.cpp', 'packet_loss.cpp', 'undelivered.cpp')
+links_sources = files('choice.cpp', 'link.cpp', 'links.cpp', 'links_report.cpp', 'packet_loss.cpp')
 links_planted = files('keepalive.cpp')
 links_sound = static_library('links_sound', links_sources, build_by_default: false,
   include_directories: src_include, dependencies: [port, wire, fmt])

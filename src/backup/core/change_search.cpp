@@ -41,6 +41,7 @@ format::ScanRanges without(const format::ScanRanges& ranges, const format::ScanR
 ChangeSearch::ChangeSearch(IndexCursor base, const std::vector<Bytes>& summaries) : base_(std::move(base)) {
   for (const Bytes& bytes : summaries) {
     auto summary = format::decode_summary(bytes);
+    // That replica may be the only one with some write, so the others' summaries cannot rule out any range.
     if (!summary) {
       replicas_.clear();
       break;
@@ -100,6 +101,7 @@ format::ScanRanges ChangeSearch::differing_leaves() const {
 
 void ChangeSearch::next_batch() {
   if (next_ == pass_.size()) {
+    // The recent changes are only hints. The sums decide: every leaf that they leave unexplained is read.
     pass_ = without(differing_leaves(), pass_);
     next_ = 0;
     replicas_.clear();
@@ -110,6 +112,7 @@ void ChangeSearch::next_batch() {
   const Token last = base_.seek(reached_).tokens.last;
   while (next_ < pass_.size() && pass_[next_].first <= last && batch_.size() < format::scan_ranges_max)
     batch_.push_back(pass_[next_++]);
+  ensure(!batch_.empty(), "only the end of the search has an empty batch");
   if (batch_.back().last <= last) return;
   const format::ScanRange rest{{last.value + 1}, batch_.back().last};
   batch_.back().last = pass_[next_ - 1].last = last;
@@ -153,6 +156,7 @@ void ChangeSearch::finish_batch() {
 
 std::optional<RowIndex> ChangeSearch::take_part(std::size_t entries_min) {
   if (!replicas_.empty()) return std::nullopt;  // the summaries bound the results of the first pass
+  // A saved row counts as deleted only once the scan has passed its token. Further rows may share `reached_`.
   if (settled_ < reached_) drop_missing({reached_.value - 1});
   settled_ = reached_;
   return index_.take_part(reached_, entries_min);

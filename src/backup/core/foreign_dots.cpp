@@ -19,6 +19,7 @@ causal::Dot renamed(causal::Dot dot, const Origin& origin) {
 
 bool may_collide(const causal::Object& saved, const causal::Object& current, const Origin& origin) {
   if (origin.foreign_id == 0) return false;
+  // Once a key has renamed dots, later restores must rename too, or they could not replace those values.
   const auto was_renamed = [&](causal::Dot entry) { return current.context[renamed(entry, origin).actor] != 0; };
   return origin.collides || saved.context.covers(causal::fork_mark) || current.context.covers(causal::fork_mark) ||
          std::ranges::any_of(saved.context.entries(), was_renamed);

@@ -43,7 +43,10 @@ class KeyRestore {
 
   void run(const Completion& done) {
     if (replaces_ && values_.empty() && rule_.mode != RestoreMode::exact) return done({});
-    read([this, done](const api::Result<void>& result) { result ? run_in_order(this, plan(), done) : done(result); });
+    read([this, done](const api::Result<void>& result) {
+      if (!result) return done(result);
+      run_in_order(this, plan(), done);
+    });
   }
 
   /// Compares what a read showed before the restore with what it shows after it.
@@ -79,6 +82,7 @@ class KeyRestore {
     }
     if (!saved_.large_values.empty()) steps.push_back(&Self::prepare);
     if (rule_.dry_run) return steps;
+    // No manifest is written before its chunks are committed. That can take long, so the key is then read again.
     if (!saved_.large_values.empty()) steps.insert(steps.end(), {&Self::commit, &Self::read});
     // Most keys of a standby cluster take one request.
     if (rule_.mode == RestoreMode::exact && !differed_ && has_seen_saved_) return steps;
@@ -173,18 +177,24 @@ class KeyRestore {
         large_.emplace_back(cluster_, source_, *key, std::move(value), referenced);
     }
     const auto step = [this](std::size_t i, const Completion& next) {
-      rule_.dry_run ? large_[i].check(next) : large_[i].prepare(next);
+      if (rule_.dry_run)
+        large_[i].check(next);
+      else
+        large_[i].prepare(next);
     };
     run_steps(large_.size(), 1, step, done);
   }
 
   void commit(const Completion& done) {
+    ensure(!rule_.dry_run, "a dry run commits no upload");
     const auto step = [this](std::size_t i, const Completion& next) { large_[i].commit(next); };
     run_steps(large_.size(), 1, step, done);
   }
 
   /// Sends the joined state. At an older node, the saved one can revive a deleted value on an empty replica.
   void join(const Completion& done) {
+    ensure(!rule_.dry_run, "a dry run joins nothing");
+    ensure(reads_ > 0, "the saved state is joined with the key's present state first");
     if (joined_.siblings.empty() || yields_) return done({});
     parts_ = causal::encode_in_parts(std::exchange(joined_, {}));
     const auto step = [this](std::size_t i, const Completion& next) {
@@ -195,6 +205,8 @@ class KeyRestore {
 
   /// Writes each value with the same context, so that they become siblings.
   void replace(const Completion& done) {
+    ensure(replaces_ && !rule_.dry_run, "neither a join nor a dry run overwrites a value");
+    ensure(reads_ > 1, "the context of an overwrite was read after the join, and covers the saved dots");
     if (!differs_ || yields_) return done({});
     const auto step = [this](std::size_t i, const Completion& next) {
       const auto& [value, deadline] = values_[i];
@@ -205,7 +217,10 @@ class KeyRestore {
   }
 
   /// Deletes what was read, so that a concurrent write survives.
-  void remove(const Completion& done) { cluster_.remove(saved_.key, context_, completes(done)); }
+  void remove(const Completion& done) {
+    ensure(rule_.mode == RestoreMode::exact && !rule_.dry_run, "only an exact restore deletes a key");
+    cluster_.remove(saved_.key, context_, completes(done));
+  }
 
   Cluster& cluster_;
   const RecordSource& source_;
@@ -258,7 +273,8 @@ void restore_deletion(Cluster& cluster, SavedKey older, RestoreRule rule, std::f
     };
     if (std::erase_if(current->siblings, is_saved) == 0) return done(Fate::none);
     const Completion removed = [done](const api::Result<void>& result) {
-      result ? done(Fate::removed) : done(result.error());
+      if (!result) return done(result.error());
+      done(Fate::removed);
     };
     if (rule.dry_run) return removed({});
     if (std::ranges::none_of(current->siblings, causal::is_value))

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "format/large/chunks.hpp"
 #include "format/large/index.hpp"
 
@@ -55,18 +56,21 @@ void LargeRestore::read_entry(const Completion& done) {
 }
 
 void LargeRestore::write_entry(WallTime unused, const Completion& done) {
+  ensure(!dry_run_, "a dry run changes no upload");
   const large::Entry entry{
       .key = key_, .bytes = value_.manifest.bytes, .unused = unused, .restoring = unused != WallTime{}};
   cluster_.put(large::key_of_entry(value_.manifest.upload).bytes, encode(entry), entry_context_, 0, 0, completes(done));
 }
 
 void LargeRestore::take_lease(const Completion& done) {
+  // A manifest alone does not protect the chunks: the sweep goes by the entry.
   in_use_ = in_use_ && entry_ && entry_->in_use();
   if (in_use_ || dry_run_) return done({});
   write_entry({cluster_.now().unix_ms + lease_ms}, done);
 }
 
 void LargeRestore::add_to_index(const Completion& done) {
+  ensure(!dry_run_, "a dry run registers no upload");
   const Bytes key = large::key_of_index(large::index_of(value_.manifest.upload)).bytes;
   get_values(cluster_, key, done, [this, key, done](const std::vector<Bytes>& values, const Bytes& context) {
     large::Uploads uploads = large::join_index(values);
@@ -89,6 +93,7 @@ void LargeRestore::write_chunk(std::size_t number, const Completion& done) {
     const auto chunk = chunk_in(record->states);
     if (!chunk || record->key != key)
       return done(api::Error{api::ErrorCode::malformed, {}, "the backup's files changed during the restore"});
+    // Under a lease even an equal chunk is written again, because the sweep may be about to delete its present dot.
     if (in_use_ && values.size() == 1 && values.front() == *chunk) return done({});
     repaired_ |= in_use_;
     if (dry_run_) return done({});
@@ -103,6 +108,7 @@ void LargeRestore::check_lease(const Completion& done) {
 }
 
 void LargeRestore::end_lease(const Completion& done) {
+  ensure(entry_.has_value(), "a lease is checked before it ends");
   // The restore may write the manifest again, so the entry must not claim that one commit was all.
   if (in_use_ && entry_->in_use() && !entry_->has_one_commit()) return done({});
   write_entry({}, done);

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "format/key.hpp"
 
 namespace starling::backup {
@@ -78,6 +79,7 @@ api::Result<PartitionBackup::Block> PartitionBackup::on_chunks(const api::Result
   if (!bytes) {
     const api::ErrorCode code = bytes.error().code;
     if (code != api::ErrorCode::not_found && code != api::ErrorCode::storage_failed) return bytes.error();
+    // The value may have been replaced. The cursor has not moved, so the next call reads the same page again.
     ++progress.failures;
     pending_.clear();
     return block;
@@ -91,6 +93,7 @@ api::Result<PartitionBackup::Block> PartitionBackup::on_chunks(const api::Result
 }
 
 PartitionBackup::Block PartitionBackup::finish_page(Block block) {
+  // Keys, cursor and index advance together, after the chunks. A page that is read again thus leaves no key twice.
   if (!pending_.empty()) return block;
   std::ranges::move(page_.items, std::back_inserter(block));
   cursor_ = page_.cursor;
@@ -106,6 +109,7 @@ PartitionBackup::Block PartitionBackup::finish_page(Block block) {
 }
 
 PartitionBackup::Block PartitionBackup::finish_partition(Block block) {
+  ensure(pending_.empty(), "a partition's index follows all of its chunks");
   done_ = !search_ || search_->batch().empty();
   if (!done_) return with_index_part(std::move(block));
   index_.sort();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/ensure.hpp"
+
 namespace starling::backup {
 namespace {
 
@@ -30,6 +32,7 @@ void run_worker(const std::shared_ptr<StepQueue>& queue) {
 
 void run_steps(std::size_t count, std::size_t width, std::function<void(std::size_t, const Completion&)> step,
                Completion done) {
+  ensure(width > 0, "without a worker, `done` would never be called");
   if (count == 0) return done({});
   const std::size_t workers = std::min(count, width);
   const auto queue = std::make_shared<StepQueue>(StepQueue{count, workers, std::move(step), std::move(done)});
