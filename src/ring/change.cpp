@@ -80,8 +80,7 @@ void activate_joining(std::vector<Member>& members) {
 
 /// The upgrade stays finished, and a secret stays the same and only advances.
 bool may_replace(const Policy& policy, const Policy& next) {
-  return next.allows(Feature::policy) &&
-         (next.allows(Feature::incarnations) || !policy.allows(Feature::incarnations)) &&
+  return next.allows(Feature::policy) && next.upgrade >= policy.upgrade &&
          (!policy.secret || next.secret == policy.secret) && next.secret_stage >= policy.secret_stage;
 }
 

@@ -135,6 +135,15 @@ TEST_CASE("a new incarnation follows in every stage, ends its partitions' rounds
   CHECK(begin_change(with_incarnation(settled, node, 7), members, assignment)->find(node)->incarnation == 7);
 }
 
+TEST_CASE("no ring undoes a finished upgrade") {
+  for (const Release& finished : releases) {
+    const Ring ring = three_members({.upgrade = finished.upgrade});
+    for (const Release& other : releases)
+      if (other.upgrade < finished.upgrade)
+        CHECK_FALSE(may_follow(ring, with_policy(ring, {.upgrade = other.upgrade})));
+  }
+}
+
 TEST_CASE("every derived ring keeps the policy, and a new policy follows in every stage") {
   const Ring settled = three_members(two_users());
   std::vector<Member> members(settled.members().begin(), settled.members().end());
