@@ -60,6 +60,9 @@ protocols_lib = static_library('protocols', protocols_planted,
   dependencies: [port, fmt])
 protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, redis, fmt])
 
+subdir('expiry')
+subdir('health')
+subdir('admin')
 subdir('node')
 subdir('gateway')
 subdir('backup/core')

@@ -99,10 +99,11 @@ void hold(port::MessageArrived&& arrived, Duration default_timeout, flow::Contro
   flow::Waiter waiter{flow::work_of(arrived.message), nullptr, arrived.from};
   waiter.then = [arrived = std::move(arrived), resume = std::move(resume)](const Result<>& turn, const port::View& view,
                                                                            port::Outbox& out) mutable {
-    turn ? resume(std::move(arrived), view.now, out) : refuse(arrived, turn.error(), out);
+    if (!turn) return refuse(arrived, turn.error(), out);
+    resume(std::move(arrived), view.now, out);
   };
-  background ? flow.disk().hold_background(std::move(waiter))
-             : flow.disk().hold_replication(std::move(waiter), deadline);
+  if (background) return flow.disk().hold_background(std::move(waiter));
+  flow.disk().hold_replication(std::move(waiter), deadline);
 }
 
 }  // namespace starling::node

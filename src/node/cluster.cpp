@@ -1,9 +1,9 @@
 #include "node/cluster.hpp"
 
+#include "health/judge/settings.hpp"
+#include "membership/node_names.hpp"
 #include "node/peer_book.hpp"
-#include "node/report/node_names.hpp"
 #include "node/rooms.hpp"
-#include "node/safety/settings.hpp"
 #include "storage/fork_records.hpp"
 
 namespace starling::node {
@@ -11,6 +11,11 @@ namespace starling::node {
 namespace {
 
 constexpr Duration poll_period = 1s;
+
+wire::Settings reported_settings(const Config& config) {
+  return {config.replicas, config.partitions,          config.expected_nodes, config.read,
+          config.write,    config.gossip.probe_period, config.durable};
+}
 
 coordinator::Config coordinator_config(const Config& config) {
   coordinator::Config requests;
@@ -50,7 +55,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
 
 void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out) {
   out.add(port::JoinedCluster{record.cluster});
-  for (auto& message : overridden_settings(reported_settings(config), ring(), "this node"))
+  for (auto& message : health::overridden_settings(reported_settings(config), ring(), "this node"))
     out.notice(port::NoticeKind::setting_overridden, port::Severity::warning, {}, std::move(message));
   votes.on_ring(ring());
   // The first start of a fork is a new node. Otherwise the incarnation is saved before the signs of the loss are
@@ -58,7 +63,7 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   renewed_ = boot.records.contains(storage::fork_record) && !boot.records.contains(recovery::BootIdCheck::record_name);
   if ((in_doubt || !boot.damage.empty() || !boot.lost.empty()) && !std::exchange(renewed_, true)) votes.renew(out);
   recovering.start(in_doubt, ring(), boot.node, tickets, out);
-  membership.on_ring(book.epoch(), member_ids(ring()), port::required_version(ring()));
+  membership.on_ring(book.epoch(), health::member_ids(ring()), port::required_version(ring()));
   auto known = known_members(boot, record);
   if (before.generation) known.push_back({.node = boot.node, .generation = before.generation, .nonce = before.nonce});
   membership.start(record.cluster, std::move(known), now, out);
@@ -67,11 +72,12 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   handoff.start(view(now), out);
   transfer.on_ring(view(now), out);
   repair.start(view(now), out);
-  exclusions.start(*this, now, out);
+  exclusion_replica.resume(boot.record(admin::ExclusionReplica::record_name), ring());
+  exclusions.on_ring(view(now), out);
   if (const auto& lacking = recovering.partitions(); !lacking.empty())
     repair.repair_now({lacking.begin(), lacking.end()}, view(now), out);
-  changes.start(*this, now, out);
-  expiry.start(*this, now, out);
+  changes.start(view(now), out);
+  expiry.start(view(now), out);
   schedule_poll(now, out);
 }
 
@@ -108,8 +114,19 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
 
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   actor_check.on_timer(ticket, now, out);
-  expiry.on_timer(*this, ticket, now, out);
+  expiry.on_timer(ticket, view(now), out);
   if (ticket == poll_timer_) poll_members(now, out);
+}
+
+void Cluster::on_change_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
+  using Owner = topology::ChangeTickets::Owner;
+  switch (topology::ChangeTickets::owner_of(ticket)) {
+    case Owner::votes: return votes.on_timer(ticket, now, out);
+    case Owner::new_lineage: return new_lineage.on_timer(ticket, now, out);
+    case Owner::requests: return change_requests.on_timer(ticket, view(now), out);
+    case Owner::policy: return policy_requests.on_timer(ticket, view(now), out);
+    case Owner::conductor: return changes.on_timer(ticket, view(now), out);
+  }
 }
 
 void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
@@ -117,7 +134,10 @@ void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answe
   recovering.on_stored(ticket, answer, tickets, out);
   if (answer && std::holds_alternative<storage::RecoverAnswer>(*answer)) reviewed_.reset();
   actor_check.on_stored(ticket, answer, ring(), now, out);
-  expiry.on_stored(*this, ticket, answer, now, out);
+  if (const auto* removed = answer ? std::get_if<storage::RemoveExpiredAnswer>(&*answer) : nullptr)
+    for (const auto& merged : removed->merges)
+      if (merged && merged->to_show) replica.show_to_others(*merged, ring(), out);
+  expiry.on_stored(ticket, answer, view(now), out);
   if (ticket == book_saving_ && !answer) book_saved_ = 0;  // disk full: retry at the next poll
 }
 
@@ -125,15 +145,15 @@ void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answe
 void Cluster::poll_members(Instant now, port::Outbox& out) {
   sightings.poll(ring(), membership, now);
   quorum_watch.poll(
-      ring(), impairments(now), [this](NodeId node) { return full_name_of(membership, node); }, out);
+      ring(), roster.impairments(now), [this](NodeId node) { return full_name_of(membership, node); }, out);
   if (!stranger()) votes.recover_votes(now, out);
   voters.poll(view(now), out);
   if (conductor.has_orders()) reaches.ask(view(now), out);
   secret_rollover.poll(view(now), epochs, votes, out);
-  exclusions.poll(*this, now, out);
-  expiry.poll(*this, now, out);
+  exclusions.poll(view(now), out);
+  early_repair.poll(view(now), out);
   clock.tick(view(now), out);
-  policy_age.poll(*this, now, out);
+  policy_age.poll(view(now), out);
   last_backup.poll(view(now), out);
   atomic.poll(view(now), out);
   flow.poll(view(now), out);
@@ -162,12 +182,16 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
   for (auto& [former_owner, page] : atomic.take_pages()) repair.on_message(former_owner, page, view(now), out);
   handle_rollback(now, out);
   handle_data_loss(now, out);
-  exclusions.after_step(*this, now, out);
+  exclusions.after_step(view(now), out);
   if (recovering.partitions().empty()) votes.on_recovered(out);
   votes.set_frozen(!book.conflicts().empty());
-  changes.after_step(*this, now, out);
+  adoption.after_step(*this, now, out);
+  changes.after_step(view(now), out);
+  policy_requests.after_step(view(now), out);
 }
 
+/// A node that was rolled back has forgotten dots, votes and rows. Whichever module finds that out, all three are put
+/// in doubt, once for each incarnation.
 void Cluster::handle_rollback(Instant now, port::Outbox& out) {
   const bool superseded = votes.take_superseded();
   if (superseded) rolled_back_ = renewed_ = false;
@@ -179,7 +203,8 @@ void Cluster::handle_rollback(Instant now, port::Outbox& out) {
   const auto ours = ring().partitions_of(boot.node);
   recovering.add(ours, "was rolled back, according to its peers", tickets, out);
   reviewed_.reset();  // an earlier recovery may have left no progress to make
-  superseded ? repair.start_over(ours, view(now), out) : repair.repair_now(ours, view(now), out);
+  if (superseded) return repair.start_over(ours, view(now), out);
+  repair.repair_now(ours, view(now), out);
 }
 
 void Cluster::handle_data_loss(Instant now, port::Outbox& out) {

@@ -4,26 +4,27 @@
 #include <optional>
 #include <utility>
 
+#include "admin/change/change_requests.hpp"
+#include "admin/change/ring_changes.hpp"
+#include "admin/exclusion/exclusions.hpp"
+#include "admin/policy/policy_age.hpp"
+#include "admin/policy/policy_requests.hpp"
+#include "admin/policy/token_uses.hpp"
 #include "atomic/service.hpp"
 #include "coordinator/coordinator.hpp"
+#include "expiry/cluster_clock.hpp"
+#include "expiry/sweep.hpp"
 #include "flow/control.hpp"
 #include "handoff/handoff.hpp"
+#include "health/judge/quorum_watch.hpp"
+#include "health/observe/last_backup.hpp"
+#include "health/observe/last_seen.hpp"
+#include "health/observe/load_report.hpp"
+#include "health/observe/reaches.hpp"
+#include "health/observe/slow_disks.hpp"
 #include "membership/membership.hpp"
-#include "node/change_requests.hpp"
-#include "node/cluster_clock.hpp"
 #include "node/config.hpp"
-#include "node/exclusions.hpp"
-#include "node/expiry_sweep.hpp"
-#include "node/last_backup.hpp"
-#include "node/last_seen.hpp"
-#include "node/policy_age.hpp"
-#include "node/policy_requests.hpp"
-#include "node/quorum_watch.hpp"
-#include "node/reaches.hpp"
-#include "node/reconcile/reconciler.hpp"
-#include "node/ring_changes.hpp"
-#include "node/slow_disks.hpp"
-#include "node/token_uses.hpp"
+#include "node/ring_adoption.hpp"
 #include "port/secrets.hpp"
 #include "recovery/actor_check.hpp"
 #include "recovery/recovering.hpp"
@@ -46,6 +47,7 @@ namespace starling::node {
 struct Rooms;
 
 /// The ring and all modules that need one. Lives from the first ring until the process exits, even after leaving.
+/// It wires the modules together: each gets its collaborators here, and none sees this struct.
 struct Cluster {
   Cluster(Rooms& rooms, ring::Ring ring);
 
@@ -62,16 +64,15 @@ struct Cluster {
             votes.admitted(),
             votes.incarnation() != 0,
             &flow,
-            &exclusions.gained()};
+            &exclusion_replica.gained()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
     served_at = now;
     return view(now);
   }
-  Impairments impairments(Instant now) const { return reaches.impairments(view(now)); }
   /// Returns whether this node has left the ring or was removed.
-  bool stranger() const { return ring().find(boot.node) == nullptr; }
+  bool stranger() const { return !roster.is_member(); }
 
   /// Starts the modules. `in_doubt`: the data directory may be incomplete. `before`: our last boot known to peers.
   void enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out);
@@ -80,6 +81,7 @@ struct Cluster {
   void on_connected(NodeId node, Instant now, port::Outbox& out);
   void on_peer_lost(NodeId node, Instant now, port::Outbox& out);
   void on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out);
+  void on_change_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   void on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out);
 
   /// Reacts to rollbacks, data loss and ring changes found during a step.
@@ -106,33 +108,42 @@ struct Cluster {
   topology::RingBook book;
   topology::VoterWatch voters{boot.node, votes, book};
   topology::Joiners joiners{config.installation};
-  Reconciler reconciler;
   topology::Conductor conductor;
   topology::NewLineage new_lineage;
   topology::RevokedTokens revoked{boot.record(topology::RevokedTokens::record_name)};
-  RingChanges changes;
-  ChangeRequests change_requests;
   topology::EpochWatch epochs{boot.node};
   topology::SecretRollover secret_rollover{boot.node, config.secret_grace};
-  PolicyRequests policy_requests;
-  PolicyAge policy_age;
-  TokenUses token_uses{boot, tickets};
-  LastBackup last_backup{boot, tickets};
-  LastSeen sightings;
-  QuorumWatch quorum_watch;
-  Reaches reaches{boot.node, recovering.partitions()};
-  SlowDisks slow_disks{boot.node};
-  ClusterClock clock{boot.node, boot.nonce};
-  Exclusions exclusions;
+  RingAdoption adoption;
+
   replica::Replica replica;
   handoff::Handoff handoff;
   transfer::Transfer transfer;
   repair::Repair repair;
   coordinator::Coordinator coordinator;
   atomic::Service atomic{boot, recovering.partitions(), started};
-  ExpirySweep expiry{atomic, boot.nonce};
   recovery::ActorCheck actor_check;
   recovery::ActorWitness actor_witness;
+
+  expiry::ClusterClock clock{boot.node, boot.nonce};
+  expiry::EarlyRepair early_repair{repair};
+  expiry::Sweep expiry{boot.node, boot.nonce, tickets, coordinator, atomic, early_repair};
+
+  health::Reaches reaches{boot.node, recovering.partitions(), tickets};
+  health::LastSeen sightings{started};
+  health::SlowDisks slow_disks{boot.node};
+  health::LastBackup last_backup{boot, tickets};
+  health::LoadReport load{membership, flow, handoff, transfer};
+  health::QuorumWatch quorum_watch;
+  const health::Roster roster{boot.node, book, membership, reaches, voters, joiners, sightings};
+
+  admin::TokenUses token_uses{boot, tickets};
+  admin::PolicyAge policy_age{roster, votes, actor_check, clock, config.users_stale_after, started};
+  admin::PolicyRequests policy_requests{roster, votes, epochs, secrets};
+  admin::RingChanges changes{roster, record, conductor, joiners, transfer};
+  admin::ChangeRequests change_requests{roster, changes, votes, new_lineage, reaches, policy_age};
+  admin::ExclusionReplica exclusion_replica{boot.node, tickets, recovering, repair, atomic};
+  admin::Exclusions exclusions{roster, votes, actor_check, exclusion_replica, early_repair};
+
   Instant served_at;  ///< time of the last data request
   port::PeerRead peer_read;
   bool fenced{};  ///< this node was removed by force

@@ -119,7 +119,7 @@ void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
     case port::Room::handoff: return cluster.handoff.on_timer(ticket, cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_timer(ticket, cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_timer(ticket, cluster.view(now), out);
-    case port::Room::change: return cluster.changes.on_timer(cluster, ticket, now, out);
+    case port::Room::change: return cluster.on_change_timer(ticket, now, out);
     default: return;
   }
 }
@@ -159,7 +159,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     if (merged->row_lost) cluster.reaches.on_row_lost(now, out);
   }
   switch (ticket.room) {
-    case port::Room::topology: return cluster.changes.on_saved(cluster, answer, now, out);
+    case port::Room::topology: return cluster.adoption.on_saved(cluster, answer, now, out);
     case port::Room::coordinator:
       return cluster.coordinator.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
     case port::Room::replica:
@@ -170,7 +170,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     case port::Room::repair: return cluster.repair.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::change:
       if (topology::ChangeTickets::owner_of(ticket) == topology::ChangeTickets::Owner::requests)
-        return cluster.change_requests.on_stored(cluster, ticket, answer, now, out);
+        return cluster.change_requests.on_stored(ticket, answer, cluster.view(now), out);
       return cluster.votes.on_stored(ticket, answer, now, out);
     default: return;
   }

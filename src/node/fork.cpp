@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "admin/exclusion/replica.hpp"
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
-#include "node/exclusions.hpp"
 #include "node/memory_of_cluster.hpp"
 #include "recovery/recovering.hpp"
 #include "storage/fork_records.hpp"
@@ -65,8 +65,8 @@ Result<std::optional<Records>> forked(const Records& records, std::string_view n
                {topology::cluster_record_name, topology::encode(*cluster)},
                {storage::fork_record, Bytes(name)}};
   if (!storage::is_unmarked_fork(records)) kept.emplace(storage::own_actors_record, "1");
-  for (const char* stays :
-       {fence_record_name, Exclusions::record_name, recovery::Recovering::record_name, storage::lost_ranges_record})
+  for (const char* stays : {fence_record_name, admin::ExclusionReplica::record_name, recovery::Recovering::record_name,
+                            storage::lost_ranges_record})
     if (const auto record = records.find(stays); record != records.end()) kept.insert(*record);
   return kept;
 }

@@ -11,7 +11,7 @@ namespace {
 /// Returns the addresses of the members and seeds to ask for a join.
 std::vector<Address> addresses(const Cluster& cluster) {
   std::vector<Address> addresses = cluster.config.seeds;
-  for (const auto& contact : contacts_of_members(cluster)) addresses.push_back(contact.peer);
+  for (const auto& contact : cluster.roster.contacts()) addresses.push_back(contact.peer);
   return addresses;
 }
 

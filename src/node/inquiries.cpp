@@ -2,22 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "admin/policy/users.hpp"
 #include "base/transfer_time.hpp"
-#include "node/lone_cluster.hpp"
-#include "node/report/agreement.hpp"
-#include "node/report/change_status.hpp"
-#include "node/report/garbage.hpp"
-#include "node/report/levels_problem.hpp"
-#include "node/report/loss_problems.hpp"
-#include "node/report/node_names.hpp"
-#include "node/report/placement_status.hpp"
-#include "node/report/repair_report.hpp"
-#include "node/report/repair_words.hpp"
-#include "node/report/status.hpp"
-#include "node/report/users.hpp"
-#include "node/safety/can_stop.hpp"
-#include "node/safety/settings.hpp"
-#include "node/safety/takeover.hpp"
+#include "health/judge/can_stop.hpp"
+#include "node/status.hpp"
 
 namespace starling::node {
 
@@ -59,14 +47,6 @@ bool InquiryDispatch::in_no_cluster() const {
   return true;
 }
 
-std::vector<port::MemberInfo> InquiryDispatch::members() const {
-  auto list = list_members(rooms.membership.members(), rooms.ring(), rooms.boot.node);
-  for (auto& member : list) member.update.speaks = rooms.membership.speaks(member.update.node);
-  if (rooms.cluster)
-    for (auto& member : list) member.slow_disk = rooms.cluster->slow_disks.members().contains(member.update.node);
-  return list;
-}
-
 void InquiryDispatch::operator()(port::AtomicRequest&& request) {
   if (request.key.kind == ring::KeyKind::atomic_item && rooms.cluster)
     if (auto allowed = ring::check_item_kind(rooms.cluster->ring(), request.key.bucket(), true); !allowed)
@@ -81,75 +61,24 @@ void InquiryDispatch::operator()(port::BackupFinishedRequest&& request) {
   out.answer(client, port::BackupReply{});
 }
 
-void InquiryDispatch::operator()(port::MembersRequest&&) { out.answer(client, port::MembersReply{members()}); }
+void InquiryDispatch::operator()(port::MembersRequest&&) { out.answer(client, port::MembersReply{members_of(rooms)}); }
 
 void InquiryDispatch::operator()(port::RingRequest&&) {
   const ring::Ring* ring = rooms.ring();
-  out.answer(client, port::RingReply{.ring = ring ? encode_for_clients(*ring) : Bytes{}, .members = members()});
+  out.answer(client, port::RingReply{.ring = ring ? encode_for_clients(*ring) : Bytes{}, .members = members_of(rooms)});
 }
 
 void InquiryDispatch::operator()(port::StatusRequest&& request) {
-  auto known = members();
-  for (port::MemberInfo& member : known) {
-    if (member.self)
-      member.usage = rooms.disk.usage();
-    else if (const auto* report = rooms.cluster ? rooms.cluster->reaches.report_of(member.update.node, now) : nullptr)
-      member.usage = report->usage;
+  if (auto& cluster = rooms.cluster; cluster && request.ask_members) {
+    cluster->changes.ask_around(cluster->view(now), out);
+    cluster->reaches.ask(cluster->view(now), out);
+    cluster->clock.probe_all(cluster->view(now), out);
   }
-  StatusSource source{rooms.ring(),    std::move(known),  rooms.membership,
-                      rooms.waiting(), rooms.disk.full(), rooms.membership.breaks().repeated(now)};
-  if (rooms.cluster) {
-    source.impairments = rooms.cluster->impairments(now);
-    for (const Takeover& takeover : takeovers(*rooms.cluster, now))
-      if (source.impairments.down.contains(takeover.predecessor)) source.succeeded.insert(takeover.predecessor);
-  }
-  auto status = make_status(std::move(source));
-  if (const auto usage = rooms.disk.usage(); usage && usage->security) status.security = *usage->security;
-  if (rooms.cluster) {
-    for (const auto& first :
-         {rooms.cluster->reconciler.problem(status.epoch, now), agreement_problem(*rooms.cluster, now)})
-      if (first) status.problems.insert(status.problems.begin(), *first);
-    add_change(*rooms.cluster, now, status);
-    add_placement(*rooms.cluster, now, status);
-    std::ranges::move(settings_warnings(*rooms.cluster, now), std::back_inserter(status.warnings));
-    if (auto warning = seedless_warning(*rooms.ring(), rooms.config)) status.warnings.push_back(*std::move(warning));
-    status.unready = why_unready(*rooms.cluster, rooms.cluster->impairments(now));
-    status.backup_age_ms = rooms.cluster->last_backup.age_ms(wall, rooms.cluster->view(now));
-    add_garbage(rooms.cluster->view(now), status);
-    add_users(*rooms.cluster, now, wall, status);
-    if (auto problem = rooms.stranger.handover_problem(*rooms.cluster)) status.problems.push_back(*std::move(problem));
-    if (request.ask_members) {
-      rooms.cluster->changes.ask_around(*rooms.cluster, now, out);
-      rooms.cluster->reaches.ask(rooms.cluster->view(now), out);
-      rooms.cluster->clock.probe_all(rooms.cluster->view(now), out);
-    }
-    status.others = rooms.cluster->reaches.told(rooms.cluster->view(now));
-    for (auto& problem : repair_problems(report_repair(*rooms.cluster, now)))
-      status.problems.push_back(std::move(problem));
-    for (const auto& [node, latency] : rooms.cluster->slow_disks.members())
-      status.problems.push_back(slow_disk_problem(full_name_of(rooms.membership, node), latency));
-    const auto name = [this](NodeId node) { return full_name_of(rooms.membership, node); };
-    for (auto& problem : rooms.cluster->clock.problems(rooms.cluster->view(now), name))
-      status.problems.push_back(std::move(problem));
-    for (auto& problem : loss_problems(*rooms.cluster, now)) status.problems.push_back(std::move(problem));
-    if (auto problem = still_alone_problem(rooms.boot.records, *rooms.ring(), rooms.config))
-      status.problems.push_back(*std::move(problem));
-    if (auto emptied = emptied_member_problem(rooms.membership, *rooms.ring(), rooms.config, now))
-      status.unready = status.problems.emplace_back(*std::move(emptied)).what;
-    else if (auto foreign = foreign_node_problem(rooms.membership, now))
-      status.problems.push_back(*std::move(foreign));
-    const std::size_t replicas = rooms.ring()->preference_list({0}).size();
-    for (auto& problem : levels_problems(rooms.config.read, rooms.config.write, replicas))
-      status.problems.push_back(std::move(problem));
-  }
-  if (const auto& recovering = rooms.recovering.partitions(); !recovering.empty())
-    status.problems.push_back(recovering_problem(recovering.size()));
-  for (auto& problem : rooms.troubles.problems(now)) status.problems.push_back(std::move(problem));
-  out.answer(client, std::move(status));
+  out.answer(client, collect_status(rooms, wall, now));
 }
 
 void InquiryDispatch::operator()(port::RepairStatusRequest&&) {
-  if (!in_no_cluster()) out.answer(client, report_repair(*rooms.cluster, now));
+  if (!in_no_cluster()) out.answer(client, collect_repair_status(*rooms.cluster, now));
 }
 
 void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
@@ -165,9 +94,29 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
     }
     std::erase_if(partitions, [&](PartitionId one) { return one != *request.partition; });
   }
-  if (request.reclaim) cluster.exclusions.reclaim(cluster, std::move(request.requester), now, out);
+  if (request.reclaim) cluster.exclusions.reclaim(std::move(request.requester), cluster.view(now), out);
   if (!partitions.empty()) cluster.repair.on_order(partitions, cluster.view(now), out);
   out.answer(client, port::RepairNowReply{static_cast<std::uint32_t>(partitions.size())});
+}
+
+port::ReconcileReply InquiryDispatch::reconcile_outside(const port::ChangeRequest& request) const {
+  port::ReconcileReply reply{.message = rooms.config.name + " does not serve: " + rooms.waiting(), .member = false};
+  if (rooms.cluster && rooms.cluster->stranger()) {
+    reply.handed_over = rooms.stranger.has_handed_over(*rooms.cluster, now, out);
+    reply.message =
+        rooms.config.name + " has left the cluster" + (reply.handed_over ? "" : ", and is handing over its data");
+  }
+  if (rooms.stored_ring() != nullptr || rooms.life != Rooms::Life::waiting) return reply;
+
+  reply.handed_over = !rooms.founding.is_entering();
+  if (!request.init || rooms.founding.expects_cluster()) return reply;
+  auto peers = admin::founding_peers(rooms.founding, rooms.membership.self(), request, now);
+  Result<> begun = peers ? fail(ErrorCode::not_ready, "a cluster would be created") : std::unexpected(peers.error());
+  if (peers && !request.dry_run)
+    begun = rooms.founding.try_to_found(*std::move(peers), rooms.config.seeds, rooms.config.seeds_configured, now, out);
+  if (begun) return {.message = "the cluster is being created", .changed = true, .member = false};
+  reply.message = begun.error().message;
+  return reply;
 }
 
 void InquiryDispatch::operator()(port::ChangeRequest&& request) {
@@ -180,8 +129,8 @@ void InquiryDispatch::operator()(port::ChangeRequest&& request) {
   }
   const bool is_member = rooms.life == Rooms::Life::ready && !rooms.cluster->stranger();
   if (request.kind == port::ChangeRequest::Kind::reconcile && !is_member)
-    return out.answer(client, reconcile_outside(rooms, request, now, out));
-  if (!refused()) rooms.cluster->change_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
+    return out.answer(client, reconcile_outside(request));
+  if (!refused()) rooms.cluster->change_requests.on_client(client, std::move(request), rooms.cluster->view(now), out);
 }
 
 void InquiryDispatch::operator()(port::CanStopRequest&& request) {
@@ -189,23 +138,24 @@ void InquiryDispatch::operator()(port::CanStopRequest&& request) {
   if (refused()) return;
   Cluster& cluster = *rooms.cluster;
   cluster.votes.finish_pending(now, out);
-  cluster.reaches.survey(cluster.view(now), rooms.tickets, out,
-                         [&cluster, asker = client, request](Instant later, port::Outbox& effects) {
-                           effects.answer(asker, judge_stop(cluster, request, later));
+  cluster.reaches.survey(cluster.view(now), out,
+                         [&cluster, asker = client, request](const port::View& later, port::Outbox& effects) {
+                           const bool is_changing = cluster.conductor.moves_partitions();
+                           effects.answer(asker, health::judge_stop(cluster.roster, request, is_changing, later.now));
                          });
 }
 
 void InquiryDispatch::operator()(port::PolicyRequest&& request) {
   rooms.troubles.exclude(client);
-  if (!refused()) rooms.cluster->policy_requests.on_client(*rooms.cluster, client, std::move(request), now, out);
+  if (!refused()) rooms.cluster->policy_requests.on_client(client, std::move(request), rooms.cluster->view(now), out);
 }
 
 void InquiryDispatch::operator()(port::UsersRequest&&) {
   if (in_no_cluster()) return;
   Cluster& cluster = *rooms.cluster;
-  cluster.reaches.survey(cluster.view(now), rooms.tickets, out,
-                         [&cluster, asker = client](Instant later, port::Outbox& effects) {
-                           effects.answer(asker, report_users(cluster, later));
+  cluster.reaches.survey(cluster.view(now), out,
+                         [&cluster, asker = client](const port::View& later, port::Outbox& effects) {
+                           effects.answer(asker, admin::report_users(cluster.roster, cluster.token_uses, later.now));
                          });
 }
 

@@ -51,7 +51,8 @@ struct InquiryDispatch {
   /// Refuses an atomic key, whose row only Paxos may change, and an item that the cluster cannot hold.
   bool refused(const ring::Key& key) const;
   bool in_no_cluster() const;
-  std::vector<port::MemberInfo> members() const;
+  /// Takes the reconcile step of a node that is no serving member. At most it founds the cluster.
+  port::ReconcileReply reconcile_outside(const port::ChangeRequest& request) const;
 };
 
 }  // namespace starling::node

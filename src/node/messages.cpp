@@ -56,7 +56,15 @@ void ClusterMessages::operator()(wire::ForwardWrite&& message) {
 }
 
 void ClusterMessages::hear_of(BytesView ring) {
-  if (auto news = cluster.book.examine(from, ring, out)) cluster.changes.take(cluster, *std::move(news), now, out);
+  if (auto news = cluster.book.examine(from, ring, out)) cluster.adoption.take(cluster, *std::move(news), now, out);
+}
+
+void ClusterMessages::operator()(wire::JoinAsk&& message) {
+  if (cluster.stranger()) return;
+  const port::View view = cluster.view(now);
+  cluster.changes.on_join_ask(from, message, view, out);
+  cluster.change_requests.on_join_ask(view, out);  // an operator's order precedes the automatic join
+  cluster.changes.look(view, out);
 }
 
 void ClusterMessages::operator()(wire::JoinWelcome&& message) {
@@ -65,7 +73,7 @@ void ClusterMessages::operator()(wire::JoinWelcome&& message) {
 
 void ClusterMessages::operator()(wire::ChangeReport&& message) {
   cluster.book.on_epoch_seen(from, message.epoch, now, out);
-  cluster.changes.on_report(cluster, from, message, now, out);
+  cluster.changes.on_report(from, message, cluster.view(now), out);
 }
 
 }  // namespace starling::node

@@ -23,7 +23,7 @@ struct CommonMessages {
   void operator()(const wire::JoinInvite& message) const { found(message); }
 
   void operator()(const wire::ClockProbe& probe) const {
-    const Epoch voted = rooms.cluster ? PolicyAge::last_vote(*rooms.cluster) : Epoch{};
+    const Epoch voted = rooms.cluster ? rooms.cluster->policy_age.last_vote() : Epoch{};
     out.send(from, wire::ClockReply{probe, rooms.wall.unix_ms, voted});
   }
   void operator()(const wire::StreamPing& message) const { rooms.membership.on_message(from, message, now, out); }
@@ -126,16 +126,19 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::RepairMarks&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::RepairViews&& message) { repair(std::move(message)); }
   void operator()(wire::PullRequest&& message) {
-    if (!Exclusions::admit(cluster, from, message, now, out)) return;
+    if (!cluster.exclusion_replica.admit(from, message, cluster.view(now), out)) return;
     cluster.atomic.on_pull(from, message, out);
     transfer_with_ring_of(std::move(message));
   }
   void operator()(wire::PullReply&& message);
-  void operator()(wire::BarrierPassed&& message) { cluster.exclusions.on_message(cluster, from, message, now, out); }
-  void operator()(wire::Reclaim&&) { cluster.expiry.hurry(now); }
+  void operator()(wire::BarrierPassed&& message) {
+    cluster.exclusions.on_message(from, message, cluster.view(now), out);
+  }
+  void operator()(wire::Reclaim&&) { cluster.early_repair.hurry(now); }
   template <port::OneOf<wire::ExpiryCheck, wire::ExpiryMerge, wire::ExpiryReply> Message>
   void operator()(Message&& message) {
-    cluster.expiry.on_message(cluster, from, std::forward<Message>(message), now, out);
+    if constexpr (std::same_as<Message, wire::ExpiryCheck>) cluster.book.on_epoch_seen(from, message.epoch, now, out);
+    cluster.expiry.on_message(from, std::forward<Message>(message), cluster.view(now), out);
   }
   void operator()(wire::SumsRequest&& message) { repair_with_ring_of(std::move(message)); }
   void operator()(wire::SumsReply&& message) { repair(std::move(message)); }
@@ -147,7 +150,7 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::PaxosAccept&& message) { vote(message); }
   void operator()(wire::PaxosAccepted&& message) { vote(message); }
   void operator()(wire::VoterReport&& message) { cluster.voters.on_message(from, message, now, out); }
-  void operator()(wire::JoinAsk&& message) { cluster.changes.on_join_ask(cluster, from, message, now, out); }
+  void operator()(wire::JoinAsk&& message);
   void operator()(wire::JoinWelcome&& message);
   void operator()(wire::ChangeReport&& message);
   void operator()(wire::LeftoverOffer&& message) { transfer_with_ring_of(std::move(message)); }
@@ -164,7 +167,7 @@ struct ClusterMessages : CommonMessages {
 
   void operator()(wire::ClockReply&& message) {
     cluster.clock.on_message(from, message, cluster.view(now));
-    cluster.policy_age.on_reply(cluster, from, message, now);
+    cluster.policy_age.on_reply(from, message, now);
   }
   void operator()(wire::FlowMark&& message) { cluster.flow.on_message(from, message, now, out); }
   void operator()(wire::FlowAck&& message) { cluster.flow.on_message(from, message, now); }

@@ -23,7 +23,7 @@ void Node::set_wall_time(WallTime wall) { rooms_->wall = wall; }
 void Node::set_usage(const wire::Usage& measured, Instant now) {
   wire::Usage usage = measured;
   if (auto& cluster = rooms_->cluster) {
-    rooms_->load.add_to(usage, *cluster, now);
+    cluster->load.add_to(usage, cluster->view(now));
     usage.expired = cluster->expiry.left();
     for (const auto& [target, hints] : cluster->handoff.owed()) usage.hints += hints;
     const CompressionTotals& plain = cluster->coordinator.written();
@@ -49,8 +49,8 @@ Epoch Node::epoch() const {
 }
 
 Result<> Node::check_users(Instant now, WallTime wall) const {
-  if (const auto& cluster = rooms_->cluster) return cluster->policy_age.check(*cluster, now, wall);
-  return rooms_->config.users_stale_after && !policy().users.empty() ? users_unconfirmed() : Result<>();
+  if (const auto& cluster = rooms_->cluster) return cluster->policy_age.check(now, wall);
+  return rooms_->config.users_stale_after && !policy().users.empty() ? admin::users_unconfirmed() : Result<>();
 }
 
 bool Node::is_admitted() const { return !rooms_->cluster || rooms_->cluster->votes.admitted(); }

@@ -74,11 +74,11 @@ void Rooms::after_step(std::size_t effects_before, Instant now, port::Outbox& ou
     stranger.after_step(*this, *cluster, now, out);
     start.take_place(*this, *cluster, now, out);
     cluster->handle_lost_peers(now, out);
-    cluster->policy_age.after_step(*cluster, now, wall);
+    cluster->policy_age.after_step(now, wall);
     cluster->reaches.set_limitation(limitation());
     cluster->reaches.set_ring_pending(votes.is_pending());
     cluster->reaches.after_step(cluster->view(now), out);
-    cluster->change_requests.after_step(*cluster, now, out);
+    cluster->change_requests.after_step(cluster->view(now), out);
   }
   see_to_requests(effects_before, now, out);
   if (life == Life::stopping) finish_stop(now, out);
@@ -114,6 +114,7 @@ void Rooms::stop(Instant now, port::Outbox& out) {
   membership.leave(now, out);
   if (cluster) cluster->atomic.on_stop(cluster->view(now), out);
   if (cluster) cluster->coordinator.on_stop(out);
+  if (cluster) cluster->expiry.on_stop();
   stop_deadline_ = now + stop_patience;
   stop_timer_ = tickets.next();
   out.arm(stop_timer_, stop_deadline_);

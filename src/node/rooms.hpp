@@ -4,15 +4,14 @@
 #include <optional>
 #include <string>
 
+#include "health/observe/disk_watch.hpp"
+#include "health/observe/request_failures.hpp"
 #include "membership/membership.hpp"
 #include "node/chunk_pacer.hpp"
 #include "node/cluster.hpp"
-#include "node/disk_watch.hpp"
 #include "node/former_member.hpp"
-#include "node/load_report.hpp"
 #include "node/memory_of_cluster.hpp"
 #include "node/node.hpp"
-#include "node/request_failures.hpp"
 #include "node/start.hpp"
 #include "recovery/boot_id_check.hpp"
 #include "recovery/recovering.hpp"
@@ -51,7 +50,6 @@ struct Rooms {
 
   Config config;
   Instant started;
-  LoadReport load{};
   WallTime wall;
   storage::BootRecord boot;
   Random random;
@@ -66,8 +64,8 @@ struct Rooms {
   recovery::BootIdCheck boot_id_check;
   recovery::Recovering recovering;
   ChunkPacer chunk_pace;
-  DiskWatch disk;
-  RequestFailures troubles;
+  health::DiskWatch disk;
+  health::RequestFailures troubles;
   FormerMember stranger;
   std::optional<Cluster> cluster;  ///< once there is a ring
 

@@ -152,7 +152,8 @@ void Start::take_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox
   if (rooms.life == Life::confirming && cluster.stranger()) rooms.life = Life::waiting;
   if (rooms.life != Life::confirming || !cluster.actor_check.done()) return;
   if (!confirmed_) confirmed_ = now;
-  const bool in_reach = count_quorums(cluster.ring(), {.down = cluster.impairments(now).down}).lost.partitions == 0;
+  const bool in_reach =
+      health::count_quorums(cluster.ring(), {.down = cluster.roster.impairments(now).down}).lost.partitions == 0;
   if (in_reach || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, now, out);
 }
 

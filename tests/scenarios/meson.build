@@ -23,10 +23,12 @@ foreach subject : subjects
   sources += files(subject + '_test.cpp')
 endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
+further_suites = {'mutants': 'long', 'expiry_scenario': 'expiry', 'safety_scenario': 'health', 'exclusion_scenario': 'admin',
+  'placement_scenario': 'admin', 'reconcile_scenario': 'admin', 'users_scenario': 'admin'}
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, timeout: 1800,
     args: '--source-file=*/@0@_test.cpp'.format(subject),
-    suite: ['scenarios', 'deep'] + (subject == 'mutants' ? ['long'] : []), priority: subject == 'mutants' ? 1 : 0)
+    suite: ['scenarios', 'deep', further_suites.get(subject, [])], priority: subject == 'mutants' ? 1 : 0)
 endforeach
 
 foreach replicas : ['3', '5']

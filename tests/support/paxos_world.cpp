@@ -107,7 +107,7 @@ void PaxosWorld::sweep_batch(NodeId node, const std::set<NodeId>& reaches, Durat
   run_for(100ms);
 }
 
-void PaxosWorld::act_on_batch(NodeId node, const std::function<void(node::ExpiryBatch&, port::Step&)>& action) {
+void PaxosWorld::act_on_batch(NodeId node, const std::function<void(expiry::Batch&, port::Step&)>& action) {
   act(node, [&](Service&, auto& view, auto& out) {
     port::Step step{view, node, tickets_, last_request_, out};
     action(*host(node).batch, step);

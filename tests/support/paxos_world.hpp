@@ -7,7 +7,7 @@
 #include <set>
 
 #include "atomic/service.hpp"
-#include "node/expiry_batch.hpp"
+#include "expiry/batch.hpp"
 #include "storage/memory/memory_engine.hpp"
 #include "storage/shard.hpp"
 
@@ -53,7 +53,7 @@ class PaxosWorld {
     storage::MemoryEngine disk;
     std::optional<storage::Shard> shard;
     std::optional<Service> service;
-    std::optional<node::ExpiryBatch> batch;
+    std::optional<expiry::Batch> batch;
   };
   using Filter = std::function<bool(NodeId from, const wire::Message&)>;
 
@@ -109,7 +109,7 @@ class PaxosWorld {
   std::size_t writes{};  ///< of rows
 
  private:
-  void act_on_batch(NodeId node, const std::function<void(node::ExpiryBatch&, port::Step&)>& action);
+  void act_on_batch(NodeId node, const std::function<void(expiry::Batch&, port::Step&)>& action);
   /// Returns false unless the effect belongs to a batch.
   bool carry_out_for_batch(NodeId node, port::Effect& effect);
   void carry_out(NodeId node, port::Effect& effect);

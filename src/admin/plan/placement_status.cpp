@@ -1,0 +1,106 @@
+#include "admin/plan/placement_status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "admin/plan/placement.hpp"
+#include "membership/node_names.hpp"
+
+namespace starling::admin {
+
+namespace {
+
+/// Counts the partitions that span fewer of the configured machines than they could.
+std::size_t colocated_partitions(const health::Roster& roster) {
+  std::map<std::string, NodeId> first_on;
+  std::map<NodeId, NodeId> machine_of;  // a machine is identified by its first member
+  for (const ring::Member& member : roster.ring().members()) {
+    const std::string machine = as_configured(roster, member).machine;
+    machine_of[member.id] = first_on.emplace(machine.empty() ? to_string(member.id) : machine, member.id).first->second;
+  }
+  return static_cast<std::size_t>(std::ranges::count_if(roster.ring().parts().present, [&](const auto& list) {
+    std::set<NodeId> machines;
+    for (const NodeId owner : list) machines.insert(machine_of[owner]);
+    return machines.size() < std::min(list.size(), first_on.size());
+  }));
+}
+
+std::optional<port::Problem> colocation_problem(const health::Roster& roster) {
+  const ring::Ring& ring = roster.ring();
+  const std::size_t count =
+      ring.settled() && ring.policy().allows(ring::Feature::machines) ? colocated_partitions(roster) : 0;
+  if (count == 0) return std::nullopt;
+  return port::Problem{
+      fmt::format("{} of {} partitions have several replicas on one machine, although there are other machines", count,
+                  ring.partitions()),
+      changed_labels(roster).empty()
+          ? "start any nodes that are down. If the nodes of a machine differ in node.zone, correct that, restart them "
+            "and run 'kvcli cluster relabel'"
+          : "the ring has not recorded node.machine yet: run 'kvcli cluster relabel', which moves these replicas"};
+}
+
+std::optional<std::string> changed_labels_warning(const health::Roster& roster) {
+  std::vector<NodeId> nodes;
+  for (const ring::Member& configured : changed_labels(roster)) {
+    ring::Member recorded = *roster.ring().find(configured.id);
+    if (recorded.machine.empty()) recorded.machine = configured.machine;  // see new_machines()
+    if (recorded != configured) nodes.push_back(configured.id);
+  }
+  if (nodes.empty()) return std::nullopt;
+  return fmt::format(
+      "placement still uses the earlier node.zone, node.machine or node.weight of {}; apply the new "
+      "settings with 'kvcli cluster relabel'",
+      names_of(roster.membership, nodes));
+}
+
+/// With one zone, or with fewer than three replicas, nobody expects to survive the loss of a zone.
+std::optional<std::string> zone_loss_warning(const ring::Ring& ring) {
+  std::set<std::string_view> zones;
+  for (const ring::Member& member : ring.members())
+    if (!member.zone.empty()) zones.insert(member.zone);
+  if (zones.size() < 2 || !ring.settled()) return std::nullopt;
+  for (const std::string_view zone : zones) {
+    const auto is_outside = [&](NodeId node) { return ring.find(node)->zone != zone; };
+    const auto lost = std::ranges::count_if(ring.parts().present, [&](const auto& list) {
+      return list.size() >= 3 && 2 * std::ranges::count_if(list, is_outside) <= std::ssize(list);
+    });
+    if (lost > 0)
+      return fmt::format(
+          "the loss of zone '{}' would leave {} of {} partitions without a majority; to survive the loss of any zone, "
+          "spread the nodes over at least three",
+          zone, lost, ring.partitions());
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> deferred_machine_warning(const health::Roster& roster, std::vector<ring::Member> joiners) {
+  if (roster.ring().policy().allows(ring::Feature::machines)) return std::nullopt;
+  std::vector<ring::Member> nodes = std::move(joiners);
+  for (const ring::Member& member : roster.ring().members()) nodes.push_back(as_configured(roster, member));
+  std::set<std::string_view> seen;
+  for (const ring::Member& node : nodes)
+    if (!node.machine.empty() && !seen.insert(node.machine).second)
+      return fmt::format(
+          "several nodes run on machine '{}', but placement ignores node.machine until the upgrade is finished; run "
+          "'kvcli cluster upgrade finish', then 'kvcli cluster relabel'",
+          node.machine);
+  return std::nullopt;
+}
+
+void add_placement(const health::Roster& roster, Instant now, port::StatusReply& status) {
+  for (auto& held : held_joins(roster, now)) status.problems.push_back(std::move(held.problem));
+  const auto [skew, warnings] = topology::imbalance_of(roster.ring(), node_namer(roster, now));
+  for (const auto& problem : {skew, colocation_problem(roster)})
+    if (problem) status.problems.push_back(*problem);
+  status.warnings.insert(status.warnings.end(), warnings.begin(), warnings.end());
+  for (const auto& warning :
+       {deferred_machine_warning(roster, {}), changed_labels_warning(roster), zone_loss_warning(roster.ring())})
+    if (warning) status.warnings.push_back(*warning);
+}
+
+}  // namespace starling::admin

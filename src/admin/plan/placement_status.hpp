@@ -1,0 +1,16 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "health/observe/roster.hpp"
+
+namespace starling::admin {
+
+/// Returns a warning if nodes share a machine that the ring cannot record before the upgrade is finished.
+std::optional<std::string> deferred_machine_warning(const health::Roster& roster, std::vector<ring::Member> joiners);
+
+/// Adds held joins, skew, replicas that share a machine, and labels that the ring lacks.
+void add_placement(const health::Roster& roster, Instant now, port::StatusReply& status);
+
+}  // namespace starling::admin

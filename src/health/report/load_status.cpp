@@ -1,0 +1,49 @@
+#include "health/report/load_status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/words.hpp"
+#include "membership/node_names.hpp"
+
+namespace starling::health {
+namespace {
+
+constexpr std::uint64_t stall_shown_after_ms = 30'000;
+constexpr std::uint64_t lag_shown_after_ms = 10'000;
+
+std::string time_in_words(std::uint64_t ms) { return in_words(std::chrono::seconds(ms / 1000)); }
+
+}  // namespace
+
+void add_load(port::StatusReply& status) {
+  std::map<NodeId, wire::Backlog> lags;
+  const auto name_of = [](const port::MemberInfo& member) {
+    return member.self ? "this node" : membership::title(member.update);
+  };
+  for (const port::MemberInfo& member : status.members) {
+    if (!member.usage) continue;
+    const wire::Usage& usage = *member.usage;
+    if (!usage.overload.empty())
+      status.problems.push_back(
+          {fmt::format("{} refuses some requests as overloaded: {} is the limit", name_of(member), usage.overload),
+           "lower the load, add nodes, or give that resource more capacity"});
+    if (usage.transfer_stalled_ms >= stall_shown_after_ms)
+      status.problems.push_back({fmt::format("the transfer to {} has made no progress for {}", name_of(member),
+                                             time_in_words(usage.transfer_stalled_ms)),
+                                 "check that node's log, its disk and its links to the other members"});
+    for (const wire::Backlog& backlog : usage.backlogs) {
+      wire::Backlog& lag = lags[backlog.member];
+      lag.hints += backlog.hints;
+      lag.age_ms = std::max(lag.age_ms, backlog.age_ms);
+    }
+  }
+  for (const port::MemberInfo& member : status.members)
+    if (const wire::Backlog& lag = lags[member.update.node]; lag.hints > 0 && lag.age_ms >= lag_shown_after_ms)
+      status.warnings.push_back(fmt::format("{} has lagged for {}: the hints that wait for it number {}",
+                                            name_of(member), time_in_words(lag.age_ms), lag.hints));
+}
+
+}  // namespace starling::health

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "port/client.hpp"
+
+namespace starling::health {
+
+/// Adds the members that refuse requests, lag behind, or receive nothing in a transfer. Reads `status.members`.
+void add_load(port::StatusReply& status);
+
+}  // namespace starling::health

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <vector>
+
+#include "port/client.hpp"
+
+namespace starling::health {
+
+/// What is wrong with healing, and what to do about it, in words for the operator: partitions that
+/// have not been compared for longer than twice the interval, and tombstones that cannot go because
+/// a replica that is not there has not seen them.
+std::vector<port::Problem> repair_problems(const port::RepairStatusReply& status);
+
+/// So many partitions of this node are recovering.
+port::Problem recovering_problem(std::size_t partitions, std::string_view node = "this node");
+
+}  // namespace starling::health
