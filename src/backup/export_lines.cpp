@@ -9,7 +9,7 @@
 
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
-#include "redis/value_json.hpp"
+#include "redis/encoding/value_json.hpp"
 #include "ring/bucket_defaults.hpp"
 
 namespace starling::backup {

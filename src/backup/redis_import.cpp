@@ -14,8 +14,8 @@
 #include "backup/atomic_restore.hpp"
 #include "client/atomic_type.hpp"
 #include "format/redis_buckets.hpp"
-#include "redis/dump.hpp"
-#include "redis/words.hpp"
+#include "redis/encoding/dump.hpp"
+#include "redis/encoding/words.hpp"
 #include "starling/buckets.hpp"
 #include "starling/bulk.hpp"
 

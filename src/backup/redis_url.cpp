@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "redis/words.hpp"
+#include "redis/encoding/words.hpp"
 
 namespace starling::backup {
 namespace {

@@ -6,7 +6,7 @@
 #include "client/atomic_type.hpp"
 #include "format/backup_formats.hpp"
 #include "format/key.hpp"
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
 
 namespace starling::backup {
 

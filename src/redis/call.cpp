@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/byte_stream.hpp"
+#include "redis/encoding/refusals.hpp"
 #include "redis/floats.hpp"
-#include "redis/refusals.hpp"
 #include "ring/bucket_defaults.hpp"
 #include "wire/atomic_operation.hpp"
 

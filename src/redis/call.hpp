@@ -30,7 +30,7 @@ struct Call {
   Entry& entry = execution.entry;
   Workspace& work = execution.work;
   Bytes error{};                   ///< encoded
-  std::optional<Error> refused{};  ///< set if that error is a refusal (redis/refusals.hpp)
+  std::optional<Error> refused{};  ///< set if that error is a refusal (redis/encoding/refusals.hpp)
 
   std::string_view name() const { return words[0]; }
   std::size_t size() const { return words.size(); }

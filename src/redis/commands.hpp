@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/error.hpp"
-#include "redis/resp.hpp"
-#include "redis/words.hpp"
+#include "redis/encoding/resp.hpp"
+#include "redis/encoding/words.hpp"
 
 namespace starling::redis {
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
 #include "redis/positions.hpp"
 #include "redis/workspace.hpp"
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "redis/call.hpp"
-#include "redis/dump.hpp"
+#include "redis/encoding/dump.hpp"
 #include "wire/atomic_operation.hpp"
 
 /// Commands for keys of any type.

@@ -1,6 +1,7 @@
 # The stored forms, which kvcli and backups read too.
 redis_format_lib = static_library('redis_format',
-  'collection.cpp', 'dump.cpp', 'glob.cpp', 'resp.cpp', 'value_json.cpp', 'words.cpp',
+  'glob.cpp',
+  'encoding/collection.cpp', 'encoding/dump.cpp', 'encoding/resp.cpp', 'encoding/value_json.cpp', 'encoding/words.cpp',
   dependencies: [base, fmt, lzf, nlohmann_json])
 redis_format = declare_dependency(link_with: redis_format_lib, dependencies: [base, fmt])
 

@@ -7,9 +7,9 @@
 
 #include "base/cluster_time.hpp"
 #include "base/value_type.hpp"
-#include "redis/resp.hpp"
-#include "redis/script_budget.hpp"
-#include "redis/words.hpp"
+#include "redis/encoding/resp.hpp"
+#include "redis/encoding/words.hpp"
+#include "redis/lua/script_budget.hpp"
 
 /// A program is what one connection has to do to one key. It runs at the key's proposer, as one step of the register.
 /// It is a list of units; a unit is a command, or the commands of a transaction, and runs whole or not at all.
@@ -36,8 +36,8 @@ struct ProgramInput {
 };
 
 struct ProgramOutput {
-  /// Items (redis/collection.hpp): one reply for each command of the units that ran. The first always runs, and the
-  /// others until the replies have become long or the work much.
+  /// Items (redis/encoding/collection.hpp): one reply for each command of the units that ran. The first always runs,
+  /// and the others until the replies have become long or the work much.
   Bytes replies{};
   bool changed{};  ///< only then are the next three set
   std::optional<Bytes> value{};

@@ -4,8 +4,8 @@
 
 #include "base/hash.hpp"
 #include "redis/call.hpp"
+#include "redis/encoding/refusals.hpp"
 #include "redis/lua/script.hpp"
-#include "redis/refusals.hpp"
 
 /// EVAL, and the commands that a script calls.
 namespace starling::redis {

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ctime>
 #include <iterator>
+#include <utility>
 #include <variant>
 
 #include "gateway/http/session.hpp"
@@ -12,10 +14,9 @@
 #include "gateway/text/session.hpp"
 #include "port/own_request.hpp"
 #include "redis/lua/script.hpp"
-#include "runtime/memory_limit.hpp"
 #include "runtime/metrics/machine_metrics.hpp"
-#include "runtime/net/descriptors.hpp"
-#include "runtime/script_clock.hpp"
+#include "runtime/process/descriptors.hpp"
+#include "runtime/process/memory_limit.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::runtime {
@@ -38,6 +39,19 @@ constexpr Duration wind_down_time = 4s;
 PeerTraffic::Others other_traffic(const PeerLinks& links, const Datagrams& datagrams) {
   const auto [hello, keepalive, transport] = links.overhead();
   return {{"gossip", datagrams.sent_bytes()}, {"hello", hello}, {"keepalive", keepalive}, {"transport", transport}};
+}
+
+/// Returns the thread's processor time. Reading it is a system call, so that is done once per tick of the coarse clock.
+Duration script_clock() {
+  const auto read = [](clockid_t clock) {
+    timespec time{};
+    clock_gettime(clock, &time);
+    return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+  };
+  thread_local Duration tick, used;
+  if (const Duration now = read(CLOCK_MONOTONIC_COARSE); std::exchange(tick, now) != now)
+    used = read(CLOCK_THREAD_CPUTIME_ID);
+  return used;
 }
 
 }  // namespace

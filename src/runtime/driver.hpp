@@ -8,18 +8,18 @@
 #include "gateway/redis/server.hpp"
 #include "gateway/state/gateway.hpp"
 #include "node/node.hpp"
-#include "runtime/allocator.hpp"
 #include "runtime/auth/node_security.hpp"
 #include "runtime/auth/user_access.hpp"
 #include "runtime/disk/disk_thread.hpp"
 #include "runtime/housekeeping.hpp"
+#include "runtime/loop/timers.hpp"
+#include "runtime/loop/wall_time.hpp"
 #include "runtime/metrics/usage_monitor.hpp"
 #include "runtime/net/clients.hpp"
 #include "runtime/net/datagrams.hpp"
 #include "runtime/net/peer_links.hpp"
-#include "runtime/process.hpp"
-#include "runtime/timers.hpp"
-#include "runtime/wall_time.hpp"
+#include "runtime/process/allocator.hpp"
+#include "runtime/process/process.hpp"
 
 namespace starling::runtime {
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "port/own_request.hpp"
-#include "runtime/wall_time.hpp"
+#include "runtime/loop/wall_time.hpp"
 
 namespace starling::runtime {
 

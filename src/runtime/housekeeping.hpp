@@ -3,8 +3,8 @@
 #include "base/random.hpp"
 #include "gateway/channel.hpp"
 #include "port/event.hpp"
-#include "runtime/event_sink.hpp"
-#include "runtime/log.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/loop/event_sink.hpp"
 
 namespace starling::runtime {
 

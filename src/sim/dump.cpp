@@ -12,9 +12,9 @@
 #include "ring/ring.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/history.hpp"
-#include "sim/file_clients.hpp"
-#include "sim/keys.hpp"
-#include "sim/rings.hpp"
+#include "sim/workloads/file_clients.hpp"
+#include "sim/world/keys.hpp"
+#include "sim/world/rings.hpp"
 #include "storage/merkle_tree.hpp"
 
 namespace starling::sim {

@@ -6,7 +6,7 @@
 
 #include "sim/check/holding.hpp"
 #include "sim/check/violation.hpp"
-#include "sim/world.hpp"
+#include "sim/world/world.hpp"
 
 namespace starling::sim {
 

@@ -9,8 +9,8 @@
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
 #include "flow/work.hpp"
-#include "sim/open_load.hpp"
-#include "sim/rings.hpp"
+#include "sim/workloads/open_load.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 

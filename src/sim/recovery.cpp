@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "sim/rings.hpp"
 #include "sim/settling.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "sim/check/convergence.hpp"
-#include "sim/clients.hpp"
 #include "sim/dump.hpp"
-#include "sim/world.hpp"
+#include "sim/workloads/clients.hpp"
+#include "sim/world/world.hpp"
 
 namespace starling::sim {
 

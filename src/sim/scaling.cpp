@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "sim/atomic_workload.hpp"
 #include "sim/check/story.hpp"
-#include "sim/deliveries.hpp"
-#include "sim/ledger.hpp"
-#include "sim/moves.hpp"
-#include "sim/orchestrator.hpp"
+#include "sim/monitors/deliveries.hpp"
+#include "sim/monitors/ledger.hpp"
+#include "sim/monitors/moves.hpp"
 #include "sim/recovery.hpp"
-#include "sim/rings.hpp"
+#include "sim/workloads/atomic_workload.hpp"
+#include "sim/workloads/orchestrator.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 namespace {

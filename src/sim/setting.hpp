@@ -4,7 +4,7 @@
 
 #include "base/random.hpp"
 #include "node/config.hpp"
-#include "sim/workload.hpp"
+#include "sim/workloads/workload.hpp"
 #include "storage/boot.hpp"
 
 namespace starling::sim {

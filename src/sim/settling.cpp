@@ -7,7 +7,7 @@
 #include <ranges>
 
 #include "ring/next_assignment.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 

@@ -9,9 +9,9 @@
 
 #include "sim/check/checker.hpp"
 #include "sim/check/convergence.hpp"
-#include "sim/fault.hpp"
+#include "sim/model/fault.hpp"
 #include "sim/setting.hpp"
-#include "sim/world.hpp"
+#include "sim/world/world.hpp"
 
 namespace starling::sim {
 

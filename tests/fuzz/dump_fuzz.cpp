@@ -1,6 +1,6 @@
 #include "fuzz.hpp"
-#include "redis/collection.hpp"
-#include "redis/dump.hpp"
+#include "redis/encoding/collection.hpp"
+#include "redis/encoding/dump.hpp"
 #include "wire/atomic_operation.hpp"
 
 /// The payloads of RESTORE. An input is also tried with a valid checksum in place of its last bytes.

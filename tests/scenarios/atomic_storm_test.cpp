@@ -5,10 +5,10 @@
 
 #include <cstdlib>
 
-#include "sim/atomic_workload.hpp"
 #include "sim/check/checker.hpp"
 #include "sim/check/story.hpp"
 #include "sim/mutants.hpp"
+#include "sim/workloads/atomic_workload.hpp"
 
 using namespace starling;
 using namespace starling::sim;

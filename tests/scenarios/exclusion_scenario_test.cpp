@@ -3,8 +3,8 @@
 
 #include "histories/exclusion_scene.hpp"
 #include "histories/histories.hpp"
-#include "sim/keys.hpp"
 #include "sim/mutants.hpp"
+#include "sim/world/keys.hpp"
 
 using namespace starling;
 using namespace starling::sim;

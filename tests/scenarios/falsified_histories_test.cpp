@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "scene.hpp"
-#include "sim/atomic_clients.hpp"
 #include "sim/check/linearizability.hpp"
 #include "sim/check/story.hpp"
+#include "sim/workloads/atomic_clients.hpp"
 
 namespace starling::sim {
 namespace {

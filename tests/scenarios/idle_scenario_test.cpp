@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "format/key.hpp"
-#include "sim/world.hpp"
+#include "sim/world/world.hpp"
 
 namespace starling::sim {
 namespace {

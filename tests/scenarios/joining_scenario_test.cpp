@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "changing.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/rings.hpp"
 
 using namespace starling;
 using namespace starling::sim;

@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "sim/world.hpp"
+#include "sim/world/world.hpp"
 
 /// A key whose siblings have more bytes together than a message between nodes may have: each replica has taken what it
 /// may while it was alone.

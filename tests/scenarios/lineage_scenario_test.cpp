@@ -3,8 +3,8 @@
 
 #include "ring/lineage.hpp"
 #include "scene.hpp"
-#include "sim/rings.hpp"
 #include "sim/settling.hpp"
+#include "sim/world/rings.hpp"
 
 using namespace starling;
 using namespace starling::sim;

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "changing.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 namespace {

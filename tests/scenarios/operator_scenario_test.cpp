@@ -2,8 +2,8 @@
 #include <map>
 
 #include "changing.hpp"
-#include "sim/rings.hpp"
 #include "sim/settling.hpp"
+#include "sim/world/rings.hpp"
 
 using namespace starling;
 using namespace starling::sim;

@@ -1,6 +1,6 @@
 // Redis programs and pipelines on a simulated cluster.
 #include "histories/expiry_scene.hpp"
-#include "sim/pipeline_clients.hpp"
+#include "sim/workloads/pipeline_clients.hpp"
 
 namespace starling::sim {
 namespace {

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "scene.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 namespace {

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "changing.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/rings.hpp"
 #include "topology/intent.hpp"
 
 namespace starling::sim {

@@ -3,11 +3,11 @@
 #include <doctest/doctest.h>
 
 #include "sim/check/checker.hpp"
-#include "sim/clients.hpp"
 #include "sim/dump.hpp"
-#include "sim/ledger.hpp"
-#include "sim/moves.hpp"
-#include "sim/world.hpp"
+#include "sim/monitors/ledger.hpp"
+#include "sim/monitors/moves.hpp"
+#include "sim/workloads/clients.hpp"
+#include "sim/world/world.hpp"
 
 namespace starling::sim {
 

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include "changing.hpp"
-#include "sim/connection.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/connection.hpp"
+#include "sim/world/rings.hpp"
 
 using namespace starling;
 using namespace starling::sim;

@@ -2,7 +2,7 @@
 
 #include <ranges>
 
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
 #include "redis/program.hpp"
 
 namespace starling::redis {

@@ -11,7 +11,7 @@
 #include "sim/check/atomic_history.hpp"
 #include "sim/check/checker.hpp"
 #include "sim/check/query.hpp"
-#include "sim/fault.hpp"
+#include "sim/model/fault.hpp"
 
 namespace starling::kvcheck {
 

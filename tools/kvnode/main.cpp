@@ -11,7 +11,7 @@
 #include "runtime/config/environment.hpp"
 #include "runtime/config/settings_help.hpp"
 #include "runtime/disk/convert_storage.hpp"
-#include "runtime/process.hpp"
+#include "runtime/process/process.hpp"
 #include "runtime/serve.hpp"
 #include "security/cluster_key.hpp"
 #include "security/secret.hpp"

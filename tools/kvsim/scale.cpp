@@ -9,7 +9,7 @@
 #include <numeric>
 #include <vector>
 
-#include "sim/world.hpp"
+#include "sim/world/world.hpp"
 
 namespace starling::kvsim {
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "redis/refusals.hpp"
+#include "redis/encoding/refusals.hpp"
 
 namespace starling::redis::lua {
 

@@ -10,11 +10,11 @@
 
 #include "base/ensure.hpp"
 #include "base/random.hpp"
+#include "redis/encoding/refusals.hpp"
 #include "redis/lua/libraries.hpp"
 #include "redis/lua/read_only.hpp"
 #include "redis/lua/replies.hpp"
-#include "redis/refusals.hpp"
-#include "redis/script_budget.hpp"
+#include "redis/lua/script_budget.hpp"
 
 namespace starling::redis::lua {
 

@@ -5,8 +5,8 @@
 
 #include "base/error.hpp"
 #include "base/time.hpp"
-#include "redis/resp.hpp"
-#include "redis/words.hpp"
+#include "redis/encoding/resp.hpp"
+#include "redis/encoding/words.hpp"
 
 /// Runs Redis's Lua scripts in a sandbox. Nothing survives a run, and equal runs have equal results.
 namespace starling::redis {

@@ -8,7 +8,7 @@
 #include "runtime/auth/audit_log.hpp"
 #include "runtime/auth/credentials.hpp"
 #include "runtime/config/advertised.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/loop/loop.hpp"
 #include "wire/usage.hpp"
 
 namespace starling::runtime {

@@ -3,8 +3,8 @@
 #include <functional>
 
 #include "runtime/config/settings.hpp"
-#include "runtime/log.hpp"
-#include "runtime/log_file.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/log/log_file.hpp"
 
 namespace starling::runtime {
 

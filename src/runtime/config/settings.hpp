@@ -7,7 +7,7 @@
 
 #include "node/config.hpp"
 #include "port/notice.hpp"
-#include "runtime/log.hpp"
+#include "runtime/log/log.hpp"
 #include "storage/engine.hpp"
 
 namespace starling::runtime {

@@ -13,8 +13,8 @@
 #include "runtime/disk/disk_batch.hpp"
 #include "runtime/disk/read_pool.hpp"
 #include "runtime/disk/shard_lane.hpp"
-#include "runtime/event_sink.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/loop/event_sink.hpp"
+#include "runtime/loop/loop.hpp"
 
 namespace starling::runtime {
 

@@ -5,8 +5,7 @@
 #include <algorithm>
 #include <system_error>
 
-#include "runtime/net/clients.hpp"
-#include "runtime/net/descriptors.hpp"
+#include "runtime/process/descriptors.hpp"
 
 namespace starling::runtime {
 
@@ -82,7 +81,7 @@ storage::LogEngineOptions log_options(const Settings& settings, std::uint64_t se
           .segment_bytes = reserve_bytes / segments_in_reserve,
           .cache_bytes = cache_of(settings).engine_bytes(),
           // A file has a second descriptor for direct reads.
-          .open_files_max = descriptors_for_log(descriptors_max(), ClientLimits{}.connections_max) / 2,
+          .open_files_max = descriptors_for_log(descriptors_max(), client_connections_max) / 2,
           .reserve_bytes = reserve_bytes,
           .seed = seed,
           .memory_bytes = log_memory_of(settings, memory_max(settings.node.per_machine))};

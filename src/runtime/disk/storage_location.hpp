@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "runtime/config/settings.hpp"
-#include "runtime/memory_limit.hpp"
+#include "runtime/process/memory_limit.hpp"
 #include "storage/boot.hpp"
 #include "storage/log/log_engine.hpp"
 #include "storage/sqlite/sqlite_engine.hpp"

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <system_error>
 
-#include "runtime/net/descriptors.hpp"
+#include "runtime/process/descriptors.hpp"
 
 namespace starling::runtime {
 

@@ -6,8 +6,8 @@
 #include <system_error>
 #include <utility>
 
-#include "node/report/usage_problems.hpp"
-#include "runtime/memory_limit.hpp"
+#include "health/report/usage_problems.hpp"
+#include "runtime/process/memory_limit.hpp"
 #include "storage/disk_space.hpp"
 
 namespace starling::runtime {
@@ -76,7 +76,7 @@ const wire::Usage& UsageMonitor::update(Instant now) {
 }
 
 void UsageMonitor::warn_of_problems(Instant now) {
-  for (const auto& problem : {node::disk_problem(usage_, "this node"), node::memory_problem(usage_, "this node")}) {
+  for (const auto& problem : {health::disk_problem(usage_, "this node"), health::memory_problem(usage_, "this node")}) {
     if (!problem || now < muted_until_[problem->what]) continue;
     muted_until_[problem->what] = now + warning_period;
     warn_(problem->what + "; " + problem->advice);

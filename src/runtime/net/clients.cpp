@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "runtime/net/descriptors.hpp"
+#include "runtime/process/descriptors.hpp"
 
 namespace starling::runtime {
 

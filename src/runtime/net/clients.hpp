@@ -9,17 +9,18 @@
 
 #include "base/slot_table.hpp"
 #include "runtime/auth/credentials.hpp"
-#include "runtime/event_sink.hpp"
-#include "runtime/log.hpp"
-#include "runtime/log_limit.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/log/log_limit.hpp"
+#include "runtime/loop/event_sink.hpp"
 #include "runtime/metrics/request_metrics.hpp"
 #include "runtime/net/client_connection.hpp"
 #include "runtime/net/listener.hpp"
+#include "runtime/process/descriptors.hpp"
 
 namespace starling::runtime {
 
 struct ClientLimits {
-  std::size_t connections_max = 20'000;  ///< beyond, a client is told so and closed
+  std::size_t connections_max = client_connections_max;  ///< beyond, a client is told so and closed
   /// Requests of all clients that the node has not answered yet. As many watches may wait besides.
   std::size_t in_flight_max = 100'000;
   /// Answers that all clients together have not read. Beyond, who has the most is cut off.
@@ -30,7 +31,7 @@ struct ClientLimits {
 
 /// The ports for clients, one for each protocol. Takes connections, names each request with a token of its own, and
 /// brings the answer back to the connection that asked, if that is still there. Peers and the disk need descriptors
-/// too, so clients have a part of them (runtime/net/descriptors.hpp), and one that comes beyond holds none.
+/// too, so clients have a part of them (runtime/process/descriptors.hpp), and one that comes beyond holds none.
 class Clients final : public ClientConnectionOwner {
  public:
   Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const Credentials& credentials,

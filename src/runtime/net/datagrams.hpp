@@ -6,11 +6,11 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "runtime/auth/credentials.hpp"
-#include "runtime/event_sink.hpp"
-#include "runtime/handle.hpp"
-#include "runtime/log.hpp"
-#include "runtime/log_limit.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/log/log_limit.hpp"
+#include "runtime/loop/event_sink.hpp"
+#include "runtime/loop/handle.hpp"
+#include "runtime/loop/loop.hpp"
 #include "security/gossip_cipher.hpp"
 
 namespace starling::runtime {

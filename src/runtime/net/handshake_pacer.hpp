@@ -5,8 +5,8 @@
 #include <array>
 #include <deque>
 
-#include "runtime/handle.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/loop/handle.hpp"
+#include "runtime/loop/loop.hpp"
 
 namespace starling::runtime {
 

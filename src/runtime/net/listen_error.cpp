@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "runtime/loop.hpp"
+#include "runtime/loop/loop.hpp"
 
 namespace starling::runtime {
 

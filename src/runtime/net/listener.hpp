@@ -6,8 +6,8 @@
 
 #include "base/address.hpp"
 #include "base/error.hpp"
-#include "runtime/handle.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/loop/handle.hpp"
+#include "runtime/loop/loop.hpp"
 
 namespace starling::runtime {
 

@@ -4,9 +4,9 @@
 
 #include "links/links.hpp"
 #include "runtime/auth/credentials.hpp"
-#include "runtime/event_sink.hpp"
-#include "runtime/log.hpp"
-#include "runtime/log_limit.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/log/log_limit.hpp"
+#include "runtime/loop/event_sink.hpp"
 #include "runtime/metrics/peer_latencies.hpp"
 #include "runtime/metrics/peer_traffic.hpp"
 #include "runtime/net/listener.hpp"

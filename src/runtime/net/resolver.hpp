@@ -6,8 +6,8 @@
 
 #include "base/address.hpp"
 #include "base/host_port.hpp"
-#include "runtime/event_sink.hpp"
-#include "runtime/log.hpp"
+#include "runtime/log/log.hpp"
+#include "runtime/loop/event_sink.hpp"
 #include "runtime/net/host_names.hpp"
 
 namespace starling::runtime {

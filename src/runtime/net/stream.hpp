@@ -12,8 +12,8 @@
 #include "base/error.hpp"
 #include "base/time.hpp"
 #include "links/packet_loss.hpp"
-#include "runtime/handle.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/loop/handle.hpp"
+#include "runtime/loop/loop.hpp"
 #include "runtime/net/stream_queue.hpp"
 #include "runtime/net/stream_tls.hpp"
 

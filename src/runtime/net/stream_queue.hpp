@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/handle.hpp"
-#include "runtime/loop.hpp"
+#include "runtime/loop/handle.hpp"
+#include "runtime/loop/loop.hpp"
 #include "runtime/net/handshake_pacer.hpp"
 #include "runtime/net/socket_calls.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "runtime/net/host_names.hpp"
 #include "runtime/net/sockaddr.hpp"
-#include "runtime/process.hpp"
+#include "runtime/process/process.hpp"
 
 namespace starling::runtime {
 

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "runtime/config/advertised.hpp"
-#include "runtime/log.hpp"
+#include "runtime/log/log.hpp"
 
 namespace starling::runtime {
 

@@ -12,7 +12,7 @@
 #include "causal/object.hpp"
 #include "sim/check/adds.hpp"
 #include "sim/check/exemptions.hpp"
-#include "sim/links.hpp"
+#include "sim/model/links.hpp"
 
 namespace starling::sim {
 

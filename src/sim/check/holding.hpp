@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "causal/object.hpp"
-#include "sim/links.hpp"
+#include "sim/model/links.hpp"
 
 namespace starling::sim {
 

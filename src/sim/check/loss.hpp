@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "sim/links.hpp"
+#include "sim/model/links.hpp"
 
 namespace starling::sim {
 

@@ -5,7 +5,7 @@
 
 #include "sim/check/atomic_history.hpp"
 #include "sim/check/history.hpp"
-#include "sim/fault.hpp"
+#include "sim/model/fault.hpp"
 
 namespace starling::sim {
 

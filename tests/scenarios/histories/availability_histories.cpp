@@ -1,6 +1,6 @@
 #include "histories.hpp"
 #include "history_scene.hpp"
-#include "sim/availability.hpp"
+#include "sim/monitors/availability.hpp"
 
 namespace starling::sim {
 

@@ -2,7 +2,7 @@
 
 #include "history_scene.hpp"
 #include "sim/check/query_rules.hpp"
-#include "sim/collection_clients.hpp"
+#include "sim/workloads/collection_clients.hpp"
 
 namespace starling::sim {
 

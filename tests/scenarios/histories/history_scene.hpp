@@ -7,7 +7,7 @@
 #include <set>
 
 #include "../scene.hpp"
-#include "sim/rings.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 

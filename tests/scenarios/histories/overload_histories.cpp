@@ -7,8 +7,8 @@
 #include "base/ensure.hpp"
 #include "base/transfer_time.hpp"
 #include "histories.hpp"
-#include "sim/open_load.hpp"
 #include "sim/pressure.hpp"
+#include "sim/workloads/open_load.hpp"
 
 namespace starling::sim {
 namespace {

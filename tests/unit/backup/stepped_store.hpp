@@ -5,7 +5,7 @@
 
 #include "causal/codec.hpp"
 #include "gateway/channel.hpp"
-#include "sim/backup_client.hpp"
+#include "sim/workloads/backup_client.hpp"
 
 namespace starling::backup::test {
 

@@ -3,7 +3,7 @@
 #include <ostream>
 
 #include "redis/lua/script.hpp"
-#include "redis/script_budget.hpp"
+#include "redis/lua/script_budget.hpp"
 
 namespace starling::redis {
 

@@ -1,4 +1,4 @@
-#include "redis/dump.hpp"
+#include "redis/encoding/dump.hpp"
 
 #include <doctest/doctest.h>
 
@@ -8,7 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "redis/value_json.hpp"
+#include "redis/encoding/value_json.hpp"
 
 namespace starling::redis::dump_test {
 

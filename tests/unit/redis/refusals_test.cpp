@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "fake_node.hpp"
-#include "redis/collection.hpp"
+#include "redis/encoding/collection.hpp"
 #include "redis/lua/script.hpp"
 
 using namespace starling;

@@ -5,7 +5,7 @@
 
 #include "fake_node.hpp"
 #include "redis/commands.hpp"
-#include "redis/dump.hpp"
+#include "redis/encoding/dump.hpp"
 
 using namespace starling;
 using namespace starling::gateway::redis;

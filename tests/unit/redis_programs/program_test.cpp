@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "redis/commands.hpp"
-#include "redis/dump.hpp"
+#include "redis/encoding/dump.hpp"
 #include "support/redis_key.hpp"
 #include "wire/atomic_operation.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/net/descriptors.hpp"
+#include "runtime/process/descriptors.hpp"
 
 #include <doctest/doctest.h>
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/loop.hpp"
+#include "runtime/loop/loop.hpp"
 
 using namespace starling;
 using namespace starling::runtime;

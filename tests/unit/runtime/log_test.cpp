@@ -1,4 +1,4 @@
-#include "runtime/log.hpp"
+#include "runtime/log/log.hpp"
 
 #include <doctest/doctest.h>
 

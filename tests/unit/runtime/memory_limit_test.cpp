@@ -1,4 +1,4 @@
-#include "runtime/memory_limit.hpp"
+#include "runtime/process/memory_limit.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/resource.h>

@@ -1,4 +1,4 @@
-#include "runtime/start_job.hpp"
+#include "runtime/process/start_job.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/socket.h>

@@ -7,7 +7,7 @@
 #include <csignal>
 #include <thread>
 
-#include "runtime/process.hpp"
+#include "runtime/process/process.hpp"
 
 using namespace starling::runtime;
 using namespace std::chrono_literals;

@@ -1,4 +1,4 @@
-#include "runtime/timers.hpp"
+#include "runtime/loop/timers.hpp"
 
 #include <doctest/doctest.h>
 

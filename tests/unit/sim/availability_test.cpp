@@ -1,4 +1,4 @@
-#include "sim/availability.hpp"
+#include "sim/monitors/availability.hpp"
 
 #include <doctest/doctest.h>
 

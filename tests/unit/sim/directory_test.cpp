@@ -1,4 +1,4 @@
-#include "sim/directory.hpp"
+#include "sim/world/directory.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,9 +1,9 @@
-#include "sim/ledger.hpp"
+#include "sim/monitors/ledger.hpp"
 
 #include <doctest/doctest.h>
 
 #include "causal/codec.hpp"
-#include "sim/keys.hpp"
+#include "sim/world/keys.hpp"
 
 using namespace starling;
 using namespace starling::sim;

@@ -1,4 +1,4 @@
-#include "sim/moves.hpp"
+#include "sim/monitors/moves.hpp"
 
 #include <doctest/doctest.h>
 

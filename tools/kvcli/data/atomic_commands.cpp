@@ -10,7 +10,7 @@
 #include "kvcli/data/large_values.hpp"
 #include "kvcli/data/other_kind.hpp"
 #include "kvcli/session/pages.hpp"
-#include "redis/value_json.hpp"
+#include "redis/encoding/value_json.hpp"
 #include "starling/watch.hpp"
 
 namespace starling::cli {

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "sim/check/violation.hpp"
+#include "sim/monitors/conditions.hpp"
+#include "sim/world/world.hpp"
+
+namespace starling::sim {
+
+/// An operator who tries anything, at any node, without waiting for earlier steps to end: stops, emptied and restored
+/// disks, joins, leaves, other replica counts and aborts. Only can-stop and the commands' own checks hold it back.
+///
+/// It declares no loss to the checker, so every majority write must survive. The rule "quorum" demands that each
+/// partition keeps a majority at all times, judged by the machines' true state.
+class Maintenance {
+ public:
+  Maintenance(World& world, const Conditions& conditions, std::vector<HostIndex> reserves, Verdict& verdict);
+
+  void start(Instant until);
+  /// Applies the rule "quorum" to the present.
+  void poll();
+  /// Call it once the cluster has recovered: every takeover and replica count must have been completed.
+  void verify();
+  /// Returns a line for each step that was allowed.
+  const std::string& log() const { return log_; }
+
+ private:
+  struct Snapshot {
+    NodeId node;
+    DirectoryCopy directory;
+  };
+
+  void schedule();
+  void act();
+  void try_stop(HostIndex at, const std::set<HostIndex>& hosts);
+  void stop(HostIndex host, bool keeps_disk);
+  void start_again(HostIndex index, bool keeps_disk);
+  void order(HostIndex at, std::string_view method, port::ChangeRequest request);
+  const ring::Ring& newest_ring() const;
+  void note(std::string_view step);
+
+  World& world_;
+  const Conditions& conditions_;
+  std::vector<HostIndex> reserves_;
+  Verdict& verdict_;
+  Random random_;
+  Instant until_;
+  std::set<HostIndex> stopped_;
+  std::map<HostIndex, Snapshot> snapshots_;
+  std::string log_;
+};
+
+}  // namespace starling::sim

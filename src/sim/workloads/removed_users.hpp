@@ -1,0 +1,42 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/check/violation.hpp"
+#include "sim/world/connection.hpp"
+#include "sim/world/world.hpp"
+
+namespace starling::sim {
+
+/// Administrators whose removal was acknowledged, and who go on using every node that has missed it. The rule
+/// "revocation" demands that they change nothing, and reach data only within the bounds of admin::PolicyAge.
+class RemovedUsers {
+ public:
+  RemovedUsers(World& world, std::uint64_t seed, Verdict& verdict)
+      : world_(world), random_(~seed * 67), verdict_(verdict) {}
+
+  /// Lets a user, whose token is its name, try until `until`. The ring of `epoch` lacks it.
+  void add(std::string name, Epoch epoch, Instant until);
+  /// Reports any change of theirs in a policy.
+  void inspect(const ring::Policy& policy);
+
+ private:
+  struct Removed {
+    std::string name;
+    Epoch epoch;
+    Instant at;
+  };
+
+  void act(Instant until);
+  void try_data(const Removed& user, Host& host);
+  void try_change(const Removed& user, Host& host);
+
+  World& world_;
+  Random random_;
+  Verdict& verdict_;
+  std::vector<Removed> removed_;
+};
+
+}  // namespace starling::sim

@@ -1,0 +1,207 @@
+#include "sim/world/host.hpp"
+
+#include <utility>
+
+#include "base/ensure.hpp"
+
+namespace starling::sim {
+
+/// What the driver does with each effect.
+struct CarryOut {
+  Host& host;
+
+  void operator()(port::SendMessage&& effect) {
+    ensure(effect.to != host.id(), "a message to itself would make a node give up its own requests");
+    host.network_.send(host.index_, effect.to, effect.message);
+  }
+  void operator()(port::SendToAddress&& effect) { host.network_.send(host.index_, effect.to, effect.message); }
+  void operator()(port::SendDatagram&& effect) {
+    host.network_.send_datagram(host.index_, effect.to, std::move(effect.bytes));
+  }
+  void operator()(port::Introduce&& effect) { host.network_.introduce(host.index_, effect.node, effect.address); }
+  void operator()(port::ArmTimer&& effect) { host.arm(effect.ticket, effect.at); }
+  void operator()(port::Store&& effect) { host.disk_.submit(effect.ticket, std::move(effect.command)); }
+  void operator()(port::AnswerClient&& effect) {
+    auto asked = host.asked_.extract(effect.token);
+    ensure(!asked.empty(), "a client is answered twice, or one who did not ask");
+    host.agenda_.after(50us,
+                       [answered = std::move(asked.mapped()), reply = std::move(effect.reply)] { answered(reply); });
+  }
+  void operator()(port::JoinedCluster&& effect) { host.hello_.cluster = effect.cluster; }
+  void operator()(port::BecameReady&&) {
+    host.ready_ = true;
+    if (host.on_ring_adopted) host.on_ring_adopted();
+  }
+  void operator()(port::Halt&& effect) { host.halted_ = std::move(effect); }
+  void operator()(port::Notice&& effect) {
+    host.notices_[effect.kind] += effect.times;
+    if (host.on_notice) host.on_notice(effect);
+    if (effect.kind == port::NoticeKind::ring_adopted && host.on_ring_adopted) host.on_ring_adopted();
+  }
+};
+
+Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, Random random)
+    : agenda_(agenda),
+      network_(network),
+      trace_(trace),
+      config_(std::move(config)),
+      random_(random),
+      index_(network.attach(*this)),
+      disk_(agenda, random_.fork()),
+      clock_(agenda) {
+  gateway_->wall_time = [this] { return clock_.wall(); };
+  gateway_->now = [&agenda] { return agenda.now(); };
+  gateway_->random = [ids = Random(index_ + 1)]() mutable { return ids.next(); };
+  gateway_->older_member = [this](const ring::PeerFeature& feature) {
+    return up() ? node_->older_member(feature.since.protocol) : "";
+  };
+  disk_.on_answered = [this](port::Ticket ticket, Result<storage::Answer> answer) {
+    receive(port::StorageAnswered{ticket, std::move(answer)});
+  };
+  disk_.on_broken = [this](Error error) {
+    port::Outbox out;
+    out.add(port::Halt{.failed = true, .why = std::move(error.message)});
+    carry_out(out);
+  };
+}
+
+void Host::start() {
+  if (up()) return;
+  auto boot = disk_.boot();
+  failed_to_open_ = !boot;
+  if (!boot) {
+    disk_.crash();
+    halted_ = port::Halt{.failed = true, .why = boot.error().message};
+    return;
+  }
+  hello_ = {.newest = config_.speaks,
+            .cluster = {},
+            .node = boot->node,
+            .generation = boot->generation,
+            .peer = config_.peer};
+  halted_.reset();
+  if (on_started) on_started(*boot);
+  const std::uint64_t secrets_seed = boot->nonce;
+  node_ = std::make_unique<node::Node>(config_, std::move(*boot), random_.fork(), port::seeded_secrets(secrets_seed));
+  port::Outbox out;
+  node_->start(clock_.now(), out);
+  carry_out(out);
+}
+
+void Host::kill() {
+  if (!up()) return;
+  end_process();
+  disk_.crash();
+  clock_.restart();
+}
+
+void Host::end_process() {
+  node_.reset();
+  ++life_;
+  ready_ = false;
+  frozen_ = false;
+  is_busy_ = false;
+  kept_.clear();
+  queued_.clear();
+  told_of_.clear();
+  network_.on_down(index_);
+  for (auto& [token, waiting] : std::exchange(asked_, {}))
+    agenda_.after(100us, [answered = std::move(waiting)] { answered(std::nullopt); });
+}
+
+void Host::renumber(Address peer) {
+  config_.peer = hello_.peer = peer;
+  port::Outbox out;
+  node_->step(node::AddressChanged{peer, config_.client}, clock_.now(), out);
+  carry_out(out);
+}
+
+void Host::resolve_seeds(const std::vector<Address>& seeds) {
+  config_.seeds = seeds;
+  receive(port::SeedsResolved{seeds});
+}
+
+void Host::ask_to_stop() {
+  ready_ = false;
+  receive(port::StopAsked{});
+}
+
+void Host::thaw() {
+  frozen_ = false;
+  while (!kept_.empty() && !frozen_ && up()) {
+    port::Event event = std::move(kept_.front());
+    kept_.pop_front();
+    step(std::move(event));
+  }
+}
+
+void Host::ask(port::ClientRequest request, Answered answered) {
+  if (!up()) return agenda_.after(100us, [answered = std::move(answered)] { answered(std::nullopt); });
+  const port::ClientToken token{++last_token_};
+  asked_.emplace(token, std::move(answered));
+  receive(port::ClientAsked{token, std::move(request), clock_.wall()});
+}
+
+void Host::receive(port::Event event) {
+  if (!up()) return;
+  if (frozen_) return kept_.push_back(std::move(event));
+  if (loop_unit_ == Duration()) return step(std::move(event));
+  queued_.emplace_back(agenda_.now(), std::move(event));
+  if (!is_busy_) take_queued();
+}
+
+void Host::take_queued() {
+  is_busy_ = !queued_.empty();
+  if (!is_busy_) return;
+  port::Event event = std::move(queued_.front().second);
+  queued_.pop_front();
+  const std::uint64_t life = life_, before = loop_units_;
+  step(std::move(event));
+  agenda_.after(loop_unit_ * static_cast<Duration::rep>(loop_units_ - before), [this, life] {
+    if (life == life_) take_queued();
+  });
+}
+
+std::optional<Instant> Host::told_of(Epoch epoch) const {
+  const auto found = told_of_.lower_bound(epoch);
+  return found == told_of_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void Host::step(port::Event event) {
+  const auto* arrived = std::get_if<port::MessageArrived>(&event);
+  if (arrived != nullptr && misses && misses(arrived->message)) return;
+  if (const auto* told = arrived && ready_ ? std::get_if<wire::RingIs>(&arrived->message) : nullptr)
+    if (const auto ring = ring::decode_ring(told->ring); ring && !told_of(ring->epoch()))
+      told_of_[ring->epoch()] = agenda_.now();
+  trace_.mix(agenda_.now(), index_, event);
+  port::Outbox out;
+  node_->set_wall_time(clock_.wall());
+  node_->step(std::move(event), clock_.now(), out);
+  ++loop_units_;
+  for (const auto& effect : out.effects())
+    if (std::holds_alternative<port::SendMessage>(effect) || std::holds_alternative<port::Store>(effect))
+      loop_units_ += 4;
+  carry_out(out);
+}
+
+void Host::carry_out(port::Outbox& out) {
+  for (auto& effect : out.effects()) std::visit(CarryOut{*this}, std::move(effect));
+  if (!halted_) return;
+  end_process();
+  halted_->failed ? disk_.crash() : disk_.stop();
+}
+
+/// The clock may have become slower meanwhile: no timer elapses before its time.
+void Host::arm(port::Ticket ticket, Instant at) {
+  agenda_.at(clock_.when(at), [this, life = life_, ticket, at] {
+    if (life != life_) return;
+    clock_.now() < at ? arm(ticket, at) : receive(port::TimerElapsed{ticket});
+  });
+}
+
+std::uint64_t Host::noticed(port::NoticeKind kind) const {
+  auto found = notices_.find(kind);
+  return found == notices_.end() ? 0 : found->second;
+}
+
+}  // namespace starling::sim
