@@ -4,55 +4,25 @@
     lint.py ROOT            checks the tree
     lint.py --self-test     plants one violation of each rule and expects it to be found
 
-Rules: an include follows the arrows between rooms; a third-party header stays in its room; the core has no
+Rules: a third-party header stays in its room; the core has no
 clock, thread, random device or unordered iteration; files and functions stay small; no tabs, no TODO left.
+Includes have no cycle, and match the architecture page (includes.py).
 Links and mentions of pages lead somewhere, and the manual's index is complete (links.py).
 Files that may be compiled together agree on their names (together.py).
 System tests have no bare sleep (sleeps.py).
+The Python packages have no import cycle, and only lab starts nodes (packages.py).
 """
 
 import re
 import sys
 from pathlib import Path
 
+from includes import INCLUDE_EXAMPLES, PAGE, check_includes, including, misjudged_include_examples
 from links import LINK_EXAMPLES, check_links, misjudged_link_examples, read_tree
+from packages import PACKAGE_EXAMPLES, check_packages
 from sleeps import SLEEP_EXAMPLES, check_sleeps
 from together import check_together
 
-# Which rooms each room may include. Arrows run downward only (docs/internals/architecture.md).
-BASE = {"base"}
-FORMAT = BASE | {"format"}
-VALUES = FORMAT | {"causal", "ring", "storage"}
-PORT = VALUES | {"wire", "port"}
-FLOW = PORT | {"flow"}
-PROTOCOL = {"membership", "topology", "coordinator", "replica", "handoff", "transfer", "repair", "recovery",
-            "atomic"}
-NODE = FLOW | PROTOCOL | {"node"}
-MAY_INCLUDE = {
-    "base": BASE,
-    "causal": BASE | {"causal"},
-    "format": FORMAT,
-    "ring": FORMAT | {"ring"},
-    "storage": VALUES,
-    "wire": VALUES | {"wire"},
-    "port": PORT,
-    "redis": FORMAT | {"ring", "wire", "redis"},
-    "flow": FLOW,
-    **{room: FLOW | {room} for room in PROTOCOL},
-    "repair": FLOW | {"transfer", "repair"},
-    "atomic": FLOW | {"redis", "atomic"},
-    "coordinator": FLOW | {"atomic", "coordinator"},
-    "node": NODE,
-    "protocol": {"protocol"},
-    "gateway": PORT | {"protocol", "redis", "gateway"},
-    "links": PORT | {"links"},
-    "os": BASE | {"os"},
-    "security": BASE | {"os", "security"},
-    "runtime": NODE | {"protocol", "gateway", "links", "os", "redis", "security", "runtime"},
-    "sim": NODE | {"protocol", "gateway", "links", "redis", "backup", "sim"},
-    "client": FORMAT | {"protocol", "os", "security", "client", "starling"},
-    "backup": VALUES | {"redis", "client", "starling", "security", "os", "backup"},
-}
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
                   "storage/boot_record.hpp", "storage/transient_records.hpp", "storage/fork_records.hpp",
@@ -74,7 +44,8 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
     (r"openssl/.*", ("src/security/", "tests/unit/security/")),
     (r"toml\+\+/.*", ("src/runtime/", "tools/", "tests/fuzz/")),
     (r"CLI/.*", ("src/runtime/", "tools/")),
-    (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "src/redis/value_json", "src/backup/", "tools/", "tests/")),
+    (r"nlohmann/.*", ("src/runtime/", "src/gateway/http/", "src/redis/encoding/value_json", "src/backup/",
+                      "tools/", "tests/")),
     (r"lua.*|lauxlib\.h", ("src/redis/lua/",)),
     (r"(liblzf/)?lzf\.h", ("src/redis/",)),
     (r"llhttp\.h", ("src/gateway/http/",)),
@@ -84,7 +55,8 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
 ]
 
 CORE = ("base", "format", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
-        "transfer", "repair", "recovery", "atomic", "node", "gateway", "links", "redis", "flow")
+        "transfer", "repair", "recovery", "atomic", "expiry", "health", "admin", "node", "gateway", "links", "redis",
+        "flow")
 CORE_FORBIDDEN = [
     (r"\b(steady_clock|system_clock|high_resolution_clock|clock_gettime|gettimeofday)\b", "a clock in the core"),
     (r"#include <(thread|mutex|condition_variable|atomic|future|shared_mutex)>", "threads in the core"),
@@ -96,9 +68,9 @@ CORE_FORBIDDEN = [
     (r"\bco_(await|yield|return)\b", "a coroutine"),
 ]
 # Protocols decode to operations. Only the code behind the gateway's entry point makes core requests.
-PROTOCOL_CODE = re.compile(r"src/gateway/(?!large/|handlers/)\w+/")
+PROTOCOL_CODE = re.compile(r"src/gateway/(?!(operation|state|guard|tasks|large|compat|handlers)/)\w+/")
 CORE_REQUEST = re.compile(r"\bport::\w*Request\b|\bop::Direct\b|using namespace .*port\b"
-                          r"|gateway/(task|requests|execute|batch)\.hpp")
+                          r"|\b(Task|Scheduler)\b|gateway/(tasks/|large/|execute\.hpp)")
 EVERYWHERE_FORBIDDEN = [
     (r"^(<{7}|>{7}) ", "what a merge has left"),
     (r"\t", "a tab"),
@@ -118,12 +90,8 @@ def room_of(path: str) -> str:
 
 def check_project_include(path: str, header: str):
     room, target = room_of(path), header.split("/")[0]
-    if room not in MAY_INCLUDE or "/" not in header:
+    if not path.startswith("src/"):
         return None
-    if target not in MAY_INCLUDE and target != "starling":
-        return None  # a header beside the file
-    if target not in MAY_INCLUDE[room]:
-        return f"{room} may not include {target}: arrows run downward only"
     if (room == "sim" or path.startswith("src/backup/core/")) and target in ("backup", "client", "os") \
             and not header.startswith("backup/core/"):
         return "simulated code may include only backup/core, which does no I/O"
@@ -197,6 +165,8 @@ def check_file(path: str, text: str):
 def check_tree(root: Path):
     tree = read_tree(root)
     found, files, compiled = check_links(tree), sum(path.endswith(".md") for path in tree), {}
+    found += check_packages({str(path.relative_to(root)): path.read_text()
+                             for top in ("tools", "tests") for path in sorted((root / top).rglob("*.py"))})
     for top in ("src", "include", "tools", "tests", "docs"):
         for path in sorted((root / top).rglob("*")):
             if path.suffix in (".hpp", ".cpp", ".h"):
@@ -206,20 +176,17 @@ def check_tree(root: Path):
                 found += check_sleeps(str(path.relative_to(root)), path.read_text())
             if path.suffix in (".cpp", ".hpp") and top in ("src", "tools", "tests"):
                 compiled[str(path.relative_to(root))] = path.read_text()
-    return found + check_together(compiled), files
+    return found + check_includes(tree) + check_together(compiled), files
 
 
 PLANTED = [
     ("src/gateway/http/codecs/x.cpp", "ask(port::GetRequest{key});\n", "core request"),
-    ("src/gateway/text/x.cpp", '#include "gateway/requests.hpp"\n', "core request"),
-    ("src/causal/x.cpp", '#include "wire/codec.hpp"\n', "arrows run downward"),
-    ("src/replica/x.cpp", '#include "coordinator/quorum.hpp"\n', "arrows run downward"),
+    ("src/gateway/redis/x.cpp", "void run(Task& task) { task.forward(op::Get{key}); }\n", "core request"),
+    ("src/gateway/text/x.cpp", '#include "gateway/tasks/requests.hpp"\n', "core request"),
     ("src/node/x.cpp", '#include "storage/engine.hpp"\n', "not its engines"),
-    ("src/gateway/x.cpp", '#include "node/node.hpp"\n', "arrows run downward"),
     ("src/runtime/x.cpp", "#include <sqlite3.h>\n", "belongs in"),
     ("src/node/x.cpp", "#include <uv.h>\n", "belongs in"),
     ("src/client/x.cpp", "#include <openssl/ssl.h>\n", "belongs in"),
-    ("src/gateway/x.cpp", '#include "security/tls.hpp"\n', "arrows run downward"),
     ("src/ring/x.cpp", "#include <roaring/roaring.hh>\n", "belongs in"),
     ("src/membership/x.cpp", "auto now = std::chrono::steady_clock::now();\n", "a clock"),
     ("src/ring/x.cpp", "#include <random>\n", "outside world"),
@@ -231,6 +198,16 @@ PLANTED = [
     ("src/runtime/x.hpp", "int a;\n", "#pragma once"),
     ("src/runtime/x.cpp", "void f() {\n" + "  g();\n" * 90 + "}\n", "fit a screen"),
     ("src/runtime/x.cpp", "int a;\n" * 500, "split it by idea"),
+]
+# The real architecture page must refuse these.
+PLANTED_INCLUDES = [
+    ("src/causal/x.cpp", "wire/codec.hpp"),
+    ("src/replica/x.cpp", "coordinator/quorum.hpp"),
+    ("src/gateway/x.cpp", "node/node.hpp"),
+    ("src/gateway/x.cpp", "security/tls.hpp"),
+    ("src/expiry/x.cpp", "health/x.hpp"),
+    ("src/health/x.cpp", "admin/x.hpp"),
+    ("src/admin/x.cpp", "node/node.hpp"),
 ]
 INNOCENT = [
     ("src/node/x.cpp", '#include "storage/commands.hpp"\n#include "membership/membership.hpp"\n'),
@@ -247,6 +224,10 @@ TOGETHER = {
     "tests/unit/ring/b.cpp": "namespace {\nconstexpr int once = 2;\n}  // namespace\n",
     "src/wire/a.cpp": "namespace {\nconstexpr int seed = 3;\nint hidden(int) { return 1; }\n}  // namespace\n",
     "src/wire/b.hpp": "int hidden(Door door);\n",
+    "tools/kvbench/a.cpp": "namespace {\nconstexpr int apart = 1;\n}  // namespace\n",
+    "tools/otherbench/a.cpp": "namespace {\nconstexpr int apart = 1;\n}  // namespace\n",
+    "tools/otherbench/b.cpp": "namespace {\nconstexpr int shared = 1;\n}  // namespace\n",
+    "tools/common/load/a.cpp": "namespace {\nconstexpr int shared = 1;\n}  // namespace\n",
 }
 
 
@@ -255,11 +236,21 @@ def self_test():
               if not any(words in line for line in check_file(path, text))]
     missed += [line for path, text in INNOCENT for line in check_file(path, text)]
     missed += misjudged_link_examples()
-    if [line.split(" ")[1] for line in check_together(TOGETHER)] != ["'seed'", "'once'", "'hidden'"]:
+    missed += misjudged_include_examples()
+    page = (Path(__file__).resolve().parents[2] / PAGE).read_text()
+    for path, header in PLANTED_INCLUDES:
+        found = check_includes({PAGE: page, path: including(header), f"src/{header}": ""})
+        if not any("may not include" in line for line in found):
+            missed.append(f"{path}: may include {header}")
+    if [line.split(" ")[1] for line in check_together(TOGETHER)] != ["'seed'", "'once'", "'hidden'", "'shared'"]:
         missed.append(f"compiled together: {check_together(TOGETHER)}")
     missed += [f"{path}: '{text}' should have {count} findings" for path, text, count in SLEEP_EXAMPLES
                if len(check_sleeps(path, text)) != count]
-    return missed, len(PLANTED) + len(INNOCENT) + len(LINK_EXAMPLES) + len(TOGETHER) + len(SLEEP_EXAMPLES)
+    missed += [f"{texts} should have {count} findings" for texts, count in PACKAGE_EXAMPLES
+               if len(check_packages(texts)) != count]
+    examples = (PLANTED, PLANTED_INCLUDES, INNOCENT, INCLUDE_EXAMPLES, LINK_EXAMPLES, TOGETHER, SLEEP_EXAMPLES,
+                PACKAGE_EXAMPLES)
+    return missed, sum(map(len, examples))
 
 
 if __name__ == "__main__":

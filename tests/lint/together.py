@@ -14,6 +14,11 @@ FUNCTION = re.compile(r"^(?!using|struct|class|enum|TEST_CASE)\w[\w:<>,*&\[\] ]*
 DECLARED = re.compile(r"^(?!using|struct|class|enum|template|return)\w[\w:<>,*&\[\] ]*[ *&>](\w+)\([^{]*$"
                       r"|^inline constexpr .*?(\w+)(?: =|[{\[])", re.MULTILINE)
 VARIABLE = re.compile(r"^(?:inline |static |const |constexpr |constinit )+[\w:<>,*& ]*?[ *&](\w+)(?: =|[{\[;])")
+# The programs that compile a shared folder in one unit with their own files.
+COMPILED_WITH = {
+    "tools/common": ["tools/kvcli", "tools/kvbench", "tools/otherbench"],
+    "tools/common/load": ["tools/kvbench", "tools/otherbench"],
+}
 
 
 def groups_of(path: str, text: str) -> list[str]:
@@ -22,7 +27,7 @@ def groups_of(path: str, text: str) -> list[str]:
     namespace = NAMESPACE.search(text)
     if parts[0] == "tests":
         return [] if parts[1] == "fuzz" else ["/".join(parts[:-1])]  # each fuzzer has its own namespace
-    groups = ["/".join(parts[:2])] if len(parts) > 2 else ["tools/kvcli", "tools/kvbench"]
+    groups = COMPILED_WITH.get("/".join(parts[:-1]), ["/".join(parts[:2])])
     return [f"{group} {namespace[1] if namespace else ''}" for group in groups]
 
 
