@@ -5,8 +5,8 @@ import tarfile
 
 import data_nodes
 import two_releases
-from chaos.cluster import are_settled
 from data_nodes import AWAY, NAMES, NEWCOMER, DataNode, told
+from lab.cluster import are_settled
 
 MANIFEST = json.loads(data_nodes.MANIFEST.read_text())
 

@@ -14,9 +14,9 @@ import tempfile
 
 import data_nodes
 import two_releases
-from chaos.nodes import Client
 from data_nodes import AWAY, DataNode, told
 from harness import wait_until
+from lab.nodes import Client
 
 EXPECTED = {"": {}, "pictures": {}}  # bucket → key → its values, in order; none if it was deleted
 

@@ -4,8 +4,8 @@ import shutil
 import time
 
 import two_releases
-from chaos.cluster import are_settled
 from good_clients import GoodClient, Load
+from lab.cluster import are_settled
 from two_releases import RELEASED, TODAY
 
 

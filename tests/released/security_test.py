@@ -7,9 +7,9 @@ import tarfile
 import unittest
 
 import two_releases
-from chaos.cluster import are_settled
-from two_releases import RELEASED, TODAY, harness, programs
+from lab.cluster import are_settled
 from redis_harness import RespClient  # on the path that two_releases sets
+from two_releases import RELEASED, TODAY, harness, programs
 
 FINISH = ("cluster", "upgrade", "finish", "--yes")
 PACKAGE = programs.ROOT / "tests/released/30bae78"

@@ -6,8 +6,8 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "system"))
 import harness  # noqa: E402
-from chaos import nodes  # noqa: E402
-from chaos.programs import program  # noqa: E402
+from lab import nodes  # noqa: E402
+from lab.programs import program  # noqa: E402
 
 import programs  # noqa: E402
 
@@ -22,8 +22,9 @@ class Node(nodes.Node):
         super().__init__(root, name, **settings)
         self.release = release
 
-    def command(self):
-        return [self.release["kvnode"], *super().command()[1:]]
+    def launch(self, **environment):
+        self.program = self.release["kvnode"]
+        super().launch(**environment)
 
     def go_on_with(self, release):
         """As an operator does it: stopped in order, started again at once."""
@@ -31,8 +32,7 @@ class Node(nodes.Node):
         if code != 0:
             raise AssertionError(f"{self.name} ended with {code}: {self.log_text()}")
         if release is RELEASED and programs.IS_FIRST and (self.directory / "data/starling.log").exists():
-            subprocess.run([TODAY["kvnode"], "--node.data_dir", self.directory / "data", "--convert-storage", "sqlite"],
-                           check=True, stdout=subprocess.DEVNULL)
+            nodes.convert_to_sqlite(self.data)
         self.release = release
         self.start("ready:")
 

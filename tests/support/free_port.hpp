@@ -16,7 +16,7 @@
 namespace starling {
 
 /// The ports that no outgoing connection is given: those outside of the kernel's ephemeral range. A process claims
-/// them by the block, as tools/chaos/ports.py does.
+/// them by the block, as tools/python/lab/ports.py does.
 class QuietPorts {
  public:
   QuietPorts() {

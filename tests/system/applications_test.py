@@ -11,7 +11,7 @@ import threading
 import time
 
 import harness
-from chaos.cluster import Cluster, kill_for
+from lab.cluster import Cluster, kill_for
 
 SECONDS = int(os.environ.get("APPLICATIONS_SECONDS", "30"))
 RECORDS = 2000

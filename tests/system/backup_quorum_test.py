@@ -10,7 +10,7 @@ import sys
 import urllib.request
 
 import harness
-from chaos.programs import program
+from lab.programs import program
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "src/python"))
 import starling  # noqa: E402

@@ -110,10 +110,7 @@ class Backup(harness.SystemTest):
 
         self.lose(nodes)
         new = [self.node(f"new{i}", cluster__init="false").start() for i in range(3)]
-        with new[0].connect() as client:
-            client.call("cluster.init", [node.peer for node in new])
-        for node in new:
-            node.wait_for("ready:")
+        harness.found(new)
         self.assertIn("of another cluster", run(new[0], "restore", self.kept))
 
         keys = [key for key, _ in items]

@@ -33,7 +33,7 @@ class BoundedMemory(harness.SystemTest):
         self.assertEqual(self.ask("PUT", "/v1/kv/k?timeout=60s", b"\xff" * (8 << 20)), 200)
 
         def check_peak() -> None:
-            self.assertLess(int((process / "status").read_text().split("VmHWM:")[1].split()[0]), 512 << 10)
+            self.assertLess(node.peak_bytes(), 512 << 20)
 
         def mget(_: int) -> int:
             with node.connect() as client:
@@ -51,10 +51,9 @@ class BoundedMemory(harness.SystemTest):
     def test_readers_do_not_exhaust_a_limit_of_256_mib(self) -> None:
         self.address, redis_port = f"127.0.0.1:{next(harness.PORTS)}", next(harness.PORTS)
         node = self.node("small", listen__http=self.address, listen__redis=f"127.0.0.1:{redis_port}")
-        command = node.command()
-        if re.search(rb"__[at]san_init", pathlib.Path(command[0]).read_bytes()):
+        if re.search(rb"__[at]san_init", pathlib.Path(node.program).read_bytes()):
             raise unittest.SkipTest("a sanitizer multiplies the memory")
-        node.command = lambda: ["prlimit", f"--data={256 << 20}", *command]
+        node.wrapper = ["prlimit", f"--data={256 << 20}"]
         node.start("ready:")
 
         def call(*words: object) -> object:

@@ -12,15 +12,15 @@ import unittest
 
 import harness
 from browser import CHROMIUM, Browser
-from chaos.cluster import Cluster
-from chaos.lab.network import BRIDGE
-from chaos.programs import SOURCE, execute
-from chaos.sandbox import isolation
-from chaos.trial.history import History, records
+from chaos.history import History, records
 from chaos.trial.verdict import judge
+from lab.cluster import Cluster
+from lab.network import BRIDGE, Endpoint
+from lab.programs import SOURCE, execute
+from lab.sandbox import isolation
 
 sys.path.insert(0, str(SOURCE / "src/python"))
-from chaos.drivers.driver import Endpoint, Target  # noqa: E402
+from chaos.drivers.driver import Target  # noqa: E402
 from chaos.drivers.kvcli import Kvcli  # noqa: E402
 from chaos.drivers.python import Python  # noqa: E402
 from chaos.workloads.session import Session  # noqa: E402

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 import harness
-from chaos.programs import SOURCE, execute, succeeds, version
+from lab.programs import SOURCE, execute, succeeds, version
 from chart_values import Rendering  # noqa: F401
 from containers import network, story
 from containers.container import Image

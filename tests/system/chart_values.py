@@ -3,7 +3,7 @@
 import json
 import shutil
 
-from chaos.programs import version
+from lab.programs import version
 from containers.control_plane import Manifest
 from containers.release import CHART, REQUIRED
 from containers.story import ChartTest

@@ -12,8 +12,7 @@ import time
 import unittest
 
 import harness
-from chaos.cluster import Cluster
-from chaos.recipes import ask
+from lab.cluster import Cluster
 
 KVCLI = os.environ["KVCLI"]
 KVBENCH = os.environ["KVBENCH"]
@@ -494,7 +493,7 @@ class ThreeNodes(harness.SystemTest):
         cluster.wait_until_settled()
 
         def count(name):
-            return sum(ask(node, "node.stats").get(name, 0) for node in cluster.members)
+            return sum(node.call("node.stats").get(name, 0) for node in cluster.members)
 
         def none_of_many_writes_is_forwarded():
             forwarded, merged = count(b"request_forwarded"), count(b"peer_sent.merge_request.messages")

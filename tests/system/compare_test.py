@@ -15,14 +15,14 @@ import unittest
 import unittest.mock
 
 COMPARE = os.environ["COMPARE"]
-sys.path.insert(0, os.path.dirname(COMPARE))
-from chaos.counters import Device, descendants  # noqa: E402
-from chaos.nodes import wait_until  # noqa: E402
-from chaos.programs import SOURCE  # noqa: E402
-from comparison import cold, cold_tables, sorted_collections  # noqa: E402
-from comparison.docs import BLOCK, PAGES  # noqa: E402
-from comparison.loads import LOADS  # noqa: E402
-from comparison.starling import Starling  # noqa: E402
+sys.path.insert(0, os.path.join(os.path.dirname(COMPARE), "python"))
+from lab.counters import Device, descendants  # noqa: E402
+from lab.nodes import wait_until  # noqa: E402
+from lab.programs import SOURCE  # noqa: E402
+from measure.compare import cold, cold_tables, sorted_collections  # noqa: E402
+from measure.compare.docs import BLOCK, PAGES  # noqa: E402
+from measure.compare.loads import LOADS  # noqa: E402
+from measure.compare.stores.starling import Starling  # noqa: E402
 
 COLD_BLOCKS = {"cold-run", *cold_tables.BLOCKS}
 REDIS_PORT_BLOCKS = {"redis-port-run", "redis-port"}
@@ -101,7 +101,7 @@ class Cold(unittest.TestCase):
         if Device(directory).reads() is None:
             self.skipTest("/var/tmp is not on a block device")
         if not shutil.which("fio"):
-            self.enterContext(unittest.mock.patch("comparison.page_cache.random_reads", return_value=1))
+            self.enterContext(unittest.mock.patch("lab.page_cache.random_reads", return_value=1))
         with contextlib.closing(cold.ColdRun(argparse.Namespace(rounds=1, time=0.2), directory / "run", 1000)) as run:
             run.measure_all()
         self.assertGreater(run.samples["backup", "read"], 0.5)
@@ -121,7 +121,7 @@ class Collections(unittest.TestCase):
         rows = sorted_collections.rows_of(1000)
         stores = {load: starling for row in rows for load in row}  # also in place of etcd, which needs a download
         arguments = argparse.Namespace(rounds=1, time=1)
-        with (unittest.mock.patch("comparison.sorted_collections.fill"),
+        with (unittest.mock.patch("measure.compare.sorted_collections.fill"),
               self.assertRaisesRegex(AssertionError, "wrong items")):
             sorted_collections.run_turns(stores, arguments, Device(directory))
         table = sorted_collections.table_of(rows, sorted_collections.run_turns(stores, arguments, Device(directory)))

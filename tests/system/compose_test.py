@@ -8,7 +8,7 @@ import subprocess
 import yaml
 
 import harness
-from chaos.programs import execute, program, version
+from lab.programs import execute, program, version
 from containers import network
 from containers.container import CONFIGS, IMAGE, NEEDS, Container, volume
 

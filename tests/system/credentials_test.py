@@ -137,8 +137,7 @@ class Credentials(secured.SecuredTest):
     def limited_node(self):
         """Returns a node with descriptors for 192 clients, and a login."""
         node = self.node("alone")
-        command = node.command
-        node.command = lambda: ["prlimit", "--nofile=256", *command()]
+        node.wrapper = ["prlimit", "--nofile=256"]
         return node.start("ready:"), self.add_user(node, "shop", "--write-all", "--role", "monitor")
 
     def test_connections_without_a_login_lock_nobody_out(self):

@@ -11,12 +11,12 @@ import time
 import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
-sys.path += [str(ROOT / folder) for folder in ("tools", "src/python", "tests/released")]
-from chaos.programs import succeeds  # noqa: E402
+sys.path += [str(ROOT / folder) for folder in ("tools/python", "src/python", "tests/released")]
 from crossings import restore_events  # noqa: E402, F401
 from crossings.cluster import Column  # noqa: E402
 from crossings.events import EVENTS, Unavailable  # noqa: E402
 from crossings.features import FEATURES  # noqa: E402
+from lab.programs import succeeds  # noqa: E402
 
 ISOLATED = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount"]
 

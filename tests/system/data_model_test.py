@@ -13,7 +13,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
-from chaos.cluster import Cluster, kill_for
+from lab.cluster import Cluster, kill_for
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "src/python"))

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import redis
 
 import harness
-from chaos.programs import SOURCE, execute, program
+from lab.programs import SOURCE, execute, program
 
 sys.path.insert(0, str(SOURCE / "src/python"))
 import starling  # noqa: E402

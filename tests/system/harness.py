@@ -8,13 +8,13 @@ import sys
 import tempfile
 import time
 import unittest
-import unittest.mock
 from collections.abc import Callable
 from typing import Any
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools"))
-from chaos.nodes import KVNODE, PATIENCE, Client, Node, RpcError, looks  # noqa: E402, F401
-from chaos.ports import PORTS  # noqa: E402, F401
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "tools/python"))
+from lab.cluster import found  # noqa: E402
+from lab.nodes import KVNODE, PATIENCE, Client, Node, RpcError, looks  # noqa: E402, F401
+from lab.ports import PORTS  # noqa: E402, F401
 
 # What the product gives a request and a silent member by itself is too little where any process may stand still for
 # seconds. Tests of these times set their own.
@@ -63,8 +63,7 @@ class SystemTest(unittest.TestCase):
         result = self._outcome.result
         failed = any(test is self for test, _ in result.failures + result.errors)
         for node in self.nodes:
-            if node.process and node.process.poll() is None:
-                node.kill()
+            node.close()
             if failed:
                 print(f"--- {node.name}\n{node.log_text()[-3000:]}", file=sys.stderr)
         shutil.rmtree(self.root, ignore_errors=True)
@@ -108,24 +107,15 @@ def shared_nodes() -> list[Node]:
     for number in range(1, 4):
         listeners = {f"listen.{protocol}": f"127.0.0.1:{next(PORTS)}" for protocol in ("http", "redis", "text")}
         nodes.append(Node(root, f"node{number}", cluster__init="false", **UNHURRIED, **listeners))
-        nodes[-1].launch()
-        atexit.register(nodes[-1].kill)
-        nodes[-1].wait_for("listens for clients")
+        atexit.register(nodes[-1].close)
+        nodes[-1].start()
     return found(nodes)
-
-
-def found(nodes: list[Node]) -> list[Node]:
-    """Founds a cluster of running nodes, and returns them once all are ready."""
-    nodes[0].call("cluster.init", [node.peer for node in nodes])
-    for node in nodes:
-        node.wait_for("ready:")
-    return nodes
 
 
 def start_restored(node: Node) -> None:
     """Starts a stopped node once with --restored."""
-    with unittest.mock.patch.object(node, "command", return_value=[*node.command(), "--restored"]):
-        node.start()
+    node.launch_restored()
+    node.wait_for("listens for clients")
 
 
 def percentile(samples, fraction):

@@ -125,8 +125,7 @@ class HostileClients(harness.SystemTest):
         nodes = self.cluster()
         short, peer, _ = nodes
         short.stop()
-        command = short.command()
-        short.command = lambda: ["prlimit", "--nofile=128:128", *command]
+        short.wrapper = ["prlimit", "--nofile=128:128"]
         short.start("ready:")
         client = short.connect()
         crowd = [socket.create_connection(short.client, timeout=harness.PATIENCE) for _ in range(400)]

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 import harness
-from chaos.programs import SOURCE, program
+from lab.programs import SOURCE, program
 
 HOSTS = {"db-1": "192.0.2.1", "db-2": "192.0.2.2", "db-3": "192.0.2.3"}
 # Each block that starts with "# on HOST", as (HOST, commands).

@@ -13,16 +13,6 @@ BUILD = os.environ["BUILD"]
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 
 
-class InstalledNode(harness.Node):
-    """On ports and a directory of the test; all else is the installed configuration's."""
-
-    installed = None
-
-    def command(self):
-        _, *flags = super().command()
-        return [str(self.installed.program("kvnode")), "--config", str(self.installed.config), *flags]
-
-
 class Installed(harness.SystemTest):
     def setUp(self):
         super().setUp()
@@ -30,7 +20,6 @@ class Installed(harness.SystemTest):
         self.addCleanup(shutil.rmtree, self.at, ignore_errors=True)
         self.install()
         self.config = self.one("kvnode.toml")
-        InstalledNode.installed = self
 
     def install(self):
         self.run_it("meson", "install", "-C", BUILD, "--no-rebuild", DESTDIR=str(self.at))
@@ -51,8 +40,9 @@ class Installed(harness.SystemTest):
         return next(path for path in self.at.rglob(name) if path.parent.name == "bin")
 
     def start_node(self):
-        node = InstalledNode(self.root, "installed", **harness.UNHURRIED)
-        self.nodes.append(node)
+        """On ports and a directory of the test; all else is the installed configuration's."""
+        node = self.node("installed", program=str(self.program("kvnode")))
+        node.config = self.config
         node.start("ready:")
         return f"{node.client[0]}:{node.client[1]}"
 

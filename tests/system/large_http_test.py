@@ -2,12 +2,12 @@
 
 import json
 import os
-import pathlib
 import shutil
 import subprocess
 import unittest
 
 import harness
+from lab.counters import named_counter
 
 SIZE = 40_000_000
 SLOWLY = ["--limit-rate", "10M"]
@@ -16,8 +16,7 @@ INTERRUPT_AT = 16_000_000  # more than socket buffers hold, and than a value wit
 
 def file_bytes(process: subprocess.Popen[bytes]) -> int:
     """Returns the bytes that the process has read or written, whichever is more. send() and recv() do not count."""
-    counts = dict(line.split(": ") for line in pathlib.Path(f"/proc/{process.pid}/io").read_text().splitlines())
-    return max(int(counts["rchar"]), int(counts["wchar"]))
+    return max(named_counter(process.pid, "io", name) for name in ("rchar", "wchar"))
 
 
 @unittest.skipUnless(shutil.which("curl"), "curl is not installed")

@@ -2,7 +2,6 @@
 
 import json
 import os
-import pathlib
 import pty
 import signal
 import subprocess
@@ -10,6 +9,7 @@ import urllib.request
 
 import harness
 from cli_test import ERROR, KVCLI, OK, UNAVAILABLE, USAGE, Cli
+from lab.counters import named_counter
 
 
 class Listing(harness.SystemTest):
@@ -111,7 +111,7 @@ class Listing(harness.SystemTest):
 
         def read() -> int:
             """Returns the bytes that the nodes have read from files, cached or not."""
-            return sum(int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split()[1]) for node in nodes)
+            return sum(named_counter(node.process.pid, "io", "rchar") for node in nodes)
 
         for command in ("backup", "export"):
             before = read()

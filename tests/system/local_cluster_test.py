@@ -10,8 +10,8 @@ import sys
 import urllib.request
 
 import harness
-from chaos.programs import SOURCE, execute, program
-from chaos.sandbox import is_isolated, isolation
+from lab.programs import SOURCE, execute, program
+from lab.sandbox import is_isolated, isolation
 
 SKIPPED = 77
 URLS = [f"http://127.0.0.1:{port}/" for port in (4703, 4713, 4723)]

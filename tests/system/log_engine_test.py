@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 import harness
-from chaos.programs import program
+from lab.programs import program
 from three_nodes_test import Workload
 
 

@@ -6,7 +6,7 @@ import subprocess
 
 import harness
 import secured
-from chaos.cluster import are_settled
+from lab.cluster import are_settled
 
 KEYS = [f"k{i}" for i in range(8)]
 USAGE = 2

@@ -47,10 +47,7 @@ class MetricsTest(harness.SystemTest):
     def cluster_with_http(self):
         nodes = [self.node(f"node{i}", cluster__init="false", listen__http=f"127.0.0.1:{next(harness.PORTS)}").start()
                  for i in (1, 2, 3)]
-        with nodes[0].connect() as client:
-            client.call("cluster.init", [node.peer for node in nodes])
-        for node in nodes:
-            node.wait_for("ready:")
+        harness.found(nodes)
         return nodes
 
     def promtool(self, *words, **more):

@@ -15,8 +15,8 @@ import urllib.request
 import redis
 
 import harness
-from chaos.programs import SOURCE, execute, succeeds
-from comparison import debian
+from lab.programs import SOURCE, execute, succeeds
+from measure.compare.stores import debian
 from secured import KVCLI
 
 BINARY = bytes(range(256)) + b"\r\n\r\n"

@@ -3,7 +3,7 @@
 import shutil
 
 import harness
-from chaos.cluster import are_settled
+from lab.cluster import are_settled
 
 
 class Moving(harness.SystemTest):

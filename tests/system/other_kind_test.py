@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import harness
-from chaos.programs import program
+from lab.programs import program
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent.parent / "src/python"))
 import starling  # noqa: E402

@@ -9,7 +9,7 @@ import tempfile
 sys.dont_write_bytecode = True
 import harness  # noqa: E402
 from browser import Browser  # noqa: E402
-from chaos.load import bench, load_keys  # noqa: E402
+from measure.load import bench, load_keys  # noqa: E402
 
 IMAGES = pathlib.Path(__file__).resolve().parent.parent.parent / "docs/images"
 WIDTH = 1080
@@ -18,7 +18,7 @@ CURVES_AFTER = 30  # seconds, in which the page gathers its curves
 
 
 class Nodes(list):
-    """What chaos.load needs of a cluster: all clients ask the node that serves the page."""
+    """What measure.load needs of a cluster: all clients ask the node that serves the page."""
 
     def addresses(self) -> str:
         return self[0].settings["listen.client"]
@@ -40,10 +40,7 @@ def take_all(directory: str, nodes: Nodes, page: Browser) -> None:
     for name in ("ada", "bea", "cleo", "dora"):
         more = {} if nodes else {"listen__http": http}
         nodes.append(harness.Node(directory, name, cluster__init="false", **more).start())
-    with nodes[0].connect() as client:
-        client.call("cluster.init", [node.peer for node in nodes])
-    for node in nodes:
-        node.wait_for("ready:")
+    harness.found(nodes)
     load_keys(nodes, KEYS, 1000)
     with bench(nodes, KEYS, "--workload", "a", "--value-size", 1000, "--rate", 140, "--time", "10m") as load:
         try:

@@ -10,7 +10,7 @@ import urllib.request
 
 import browser
 import harness
-from chaos.programs import program
+from lab.programs import program
 
 PLACEMENT = json.loads((pathlib.Path(__file__).resolve().parent.parent / "conformance/placement.json").read_text())
 
@@ -22,10 +22,7 @@ class Page(harness.SystemTest):
         http = f"127.0.0.1:{next(harness.PORTS)}"
         self.first = self.node("node<b>1", cluster__init="false", listen__http=http).start()
         others = [self.node(f"node{i + 2}", cluster__init="false").start() for i in range(size - 1)]
-        with self.first.connect() as client:
-            client.call("cluster.init", [node.peer for node in self.nodes])
-        for node in self.nodes:
-            node.wait_for("ready:")
+        harness.found(self.nodes)
         self.url = f"http://{http}/"
         self.page = browser.Browser()
         self.addCleanup(self.page.close)

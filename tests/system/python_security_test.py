@@ -12,7 +12,7 @@ import gunicorn_test
 import harness
 import python_interruption_test as interruption
 import secured
-from chaos.security import Login
+from lab.security import Login
 from python_test import Load, starling
 
 MEBIBYTE = 1 << 20

@@ -20,7 +20,7 @@ import unittest.mock
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
-from chaos.cluster import are_settled
+from lab.cluster import are_settled
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path.insert(0, str(SOURCE / "src/python"))

@@ -8,8 +8,8 @@ from typing import Any
 
 import harness
 import redis_harness
-from chaos.nodes import RpcError
-from chaos.programs import SOURCE
+from lab.nodes import RpcError
+from lab.programs import SOURCE
 
 sys.path.insert(0, str(SOURCE / "src/python"))
 import starling  # noqa: E402

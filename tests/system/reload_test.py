@@ -10,11 +10,9 @@ import harness
 class ConfiguredNode(harness.Node):
     """With a configuration file, which flags complete."""
 
-    def command(self):
-        return [*super().command(), "--config", str(self.directory / "kvnode.toml")]
-
     def configure(self, text):
-        (self.directory / "kvnode.toml").write_text(text)
+        self.config = self.directory / "kvnode.toml"
+        self.config.write_text(text)
 
     def hang_up(self, words):
         """What the node says of it, up to these words."""
@@ -72,7 +70,7 @@ class Reload(harness.SystemTest):
         node = self.node("at_terminal")
         pid, terminal = pty.fork()
         if pid == 0:
-            os.execv(harness.KVNODE, node.command())
+            node.exec()
         said = b""
         while b"ready:" not in said:
             said += os.read(terminal, 4096)

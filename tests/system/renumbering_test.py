@@ -3,8 +3,8 @@
 import ssl
 
 import harness
-from chaos.programs import execute
 from containers import network
+from lab.programs import execute
 from secured import KVCLI, TlsClient
 
 NAMES = ("db-1", "db-2", "db-3")

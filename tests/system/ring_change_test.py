@@ -5,7 +5,7 @@ import os
 import subprocess
 
 import harness
-from chaos.cluster import are_settled
+from lab.cluster import are_settled
 
 STEADY_WRITER = os.environ["STEADY_WRITER"]
 KEYS = int(os.environ.get("RING_CHANGE_KEYS", "3000"))

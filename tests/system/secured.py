@@ -12,7 +12,7 @@ import tomllib
 from pathlib import Path
 
 import harness
-from chaos.programs import program
+from lab.programs import program
 
 KVCLI = str(Path(program("kvcli")).resolve())
 
@@ -54,9 +54,6 @@ class Node(harness.Node):
         self.address = self.settings["listen.client"]
         self.http = self.settings["listen.http"]
         self.configure(key=False)
-
-    def command(self):
-        return [*super().command(), "--config", str(self.config)]
 
     def install_keys(self, *keys):
         """Replaces the node's key file atomically with these files' contents."""
@@ -129,8 +126,5 @@ class SecuredTest(harness.SystemTest):
     def cluster(self, size=3, secured=True, **settings):
         nodes = [self.node(f"node{i + 1}", secured, cluster__init="false", **settings).start() for i in range(size)]
         credentials = ["--cluster-key", self.key] if secured else []
-        self.run_kvcli("-n", nodes[0].address, "--timeout", "30s", *credentials, "cluster", "init",
-                       *(node.peer for node in nodes))
-        for node in nodes:
-            node.wait_for("ready:")
-        return nodes
+        init = ["-n", nodes[0].address, "--timeout", "30s", *credentials, "cluster", "init"]
+        return harness.found(nodes, lambda peers: self.run_kvcli(*init, *peers))

@@ -3,7 +3,6 @@
 import contextlib
 import os
 import socket
-import subprocess
 
 import harness
 
@@ -18,13 +17,11 @@ class ServiceManager(harness.SystemTest):
         self.addCleanup(self.manager.close)
         self.manager.bind(path)
         self.manager.settimeout(harness.PATIENCE)
-        self.environment = {"NOTIFY_SOCKET": path}
 
     def start(self, node):
-        process = subprocess.Popen(node.command(), env=self.environment, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        node.wrapper = ["env", "--ignore-environment", f"NOTIFY_SOCKET={self.manager.getsockname()}"]
+        node.launch()
+        return node.process
 
     def hear(self):
         return dict(line.split("=", 1) for line in self.manager.recv(1000).decode().splitlines())

@@ -8,7 +8,7 @@ import subprocess
 import tty
 
 import harness
-from chaos.programs import program
+from lab.programs import program
 
 TEXT = "ä\x1b[1m\x08\x7f\x9bz"
 ESCAPED = r"ä\x1b[1m\x08\x7f\xc2\x9bz"

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import harness
-from chaos.programs import SOURCE, program
+from lab.programs import SOURCE, program
 
 PAGE = SOURCE / "docs/start/tutorial.md"
 FIRST_PORT, PORT_COUNT = 4701, 33

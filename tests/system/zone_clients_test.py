@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 import harness
-from chaos.cluster import Cluster
+from lab.cluster import Cluster
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "src/python"))
 import starling  # noqa: E402

@@ -12,7 +12,7 @@ import threading
 from collections.abc import Collection
 
 import harness
-from chaos.programs import SOURCE, program
+from lab.programs import SOURCE, program
 from containers.network import Host
 
 

@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from typing import Any
 
 import harness
-from chaos import sandbox
-from chaos.programs import SOURCE, execute
+from lab import sandbox
+from lab.programs import SOURCE, execute
 from containers.network import IPV6, SHARED
 
 INSTALLED = SOURCE / os.environ.get("BUILD", "build") / "others/kubernetes/bin"

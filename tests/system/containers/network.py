@@ -11,8 +11,8 @@ import unittest
 from collections.abc import Callable
 
 import harness
-from chaos import sandbox
-from chaos.programs import execute
+from lab import sandbox
+from lab.programs import execute
 
 Subnet = ipaddress.IPv4Network | ipaddress.IPv6Network
 # The bridge has the first address of each. Many Kubernetes clusters give pods the shared range, which is not private.

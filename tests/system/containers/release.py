@@ -6,7 +6,7 @@ import pathlib
 import yaml
 
 import harness
-from chaos.programs import SOURCE
+from lab.programs import SOURCE
 from containers.control_plane import Manifest
 from containers.namespace import Namespace
 from containers.pod import Pod

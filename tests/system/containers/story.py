@@ -14,8 +14,8 @@ import unittest
 from collections.abc import Iterator
 
 import harness
-from chaos import sandbox
-from chaos.programs import SOURCE, execute, program, version
+from lab import sandbox
+from lab.programs import SOURCE, execute, program, version
 from containers import container, control_plane, network
 from containers.namespace import Namespace
 from containers.pod import Pod

@@ -4,8 +4,8 @@ import collections
 import itertools
 import secrets
 
-from chaos.nodes import RpcError
 from crossings.truth import Value, deadline_of, expect, item_kind, now_ms
+from lab.nodes import RpcError
 
 Seen = collections.namedtuple("Seen", "context labels")
 SERIALS = itertools.count()

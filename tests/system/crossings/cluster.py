@@ -9,14 +9,14 @@ import subprocess
 import traceback
 
 import harness
-from chaos.cluster import are_settled
-from chaos.nodes import PATIENCE, RpcError, looks
-from chaos.ports import PORTS
-from chaos.programs import program
-from chaos.security import ClusterKey, Login
 from crossings.bucket import Bucket
 from crossings.truth import Truth, atomic_rows, expect, item_kind, plain_rows
 from harness import wait_until
+from lab.cluster import are_settled
+from lab.nodes import PATIENCE, RpcError, looks
+from lab.ports import PORTS
+from lab.programs import program
+from lab.security import ClusterKey, Login
 
 HINTS_MAX = 150  # more than one round leaves
 SETTINGS = {**harness.UNHURRIED, "quorum.timeout": "60s", "cluster.partitions": 16, "cluster.init": "false",
@@ -67,18 +67,14 @@ class Node(harness.Node):
         self.redis = next(PORTS)
         super().__init__(root, name, **{"listen.redis": f"127.0.0.1:{self.redis}", **settings})
         self.address = self.settings["listen.client"]
-        self.data = self.directory / "data"
-        self.flags = []
+        self.config = self.directory / "kvnode.toml"
         self.connection = None
         self.throttle(False)
-
-    def command(self):
-        return [*super().command(), "--config", str(self.directory / "kvnode.toml"), *self.flags]
 
     def throttle(self, slow):
         """Limits repair and transfers so that one large value takes minutes."""
         rates = 'repair.rate = "64KiB"\ntransfer.rate = "64KiB"\n'
-        (self.directory / "kvnode.toml").write_text(rates if slow else "")
+        self.config.write_text(rates if slow else "")
         if self.runs():
             self.process.send_signal(signal.SIGHUP)
 
@@ -103,8 +99,7 @@ class Node(harness.Node):
 
     def close(self):
         self.disconnect()
-        if self.runs():
-            self.kill()
+        super().close()
 
 
 class Cluster:
@@ -134,9 +129,7 @@ class Cluster:
         for node in self.members:
             prepare(node)
             node.start()
-        self.kvcli("cluster", "init", *(node.peer for node in self.members))
-        for node in self.members:
-            node.wait_for("ready:")
+        harness.found(self.members, lambda peers: self.kvcli("cluster", "init", *peers))
         return self
 
     def log_in(self, login=None):

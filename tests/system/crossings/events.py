@@ -7,13 +7,13 @@ import shutil
 import subprocess
 
 import programs
-from chaos.nodes import KVNODE, RpcError
-from chaos.programs import execute, succeeds
 from crossings.cluster import BALLAST, Cluster, Column, Node, eventually
 from crossings.features import error_of
 from crossings.items import AtomicItems, Items
 from crossings.truth import Range, Truth, expect, is_atomic
 from harness import wait_until
+from lab.nodes import KVNODE, RpcError
+from lab.programs import execute, succeeds
 
 EVENTS = {}
 

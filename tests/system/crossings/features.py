@@ -7,10 +7,10 @@ import secrets
 import struct
 
 import redis_harness
-from chaos.nodes import Client, RpcError, looks
 from crossings.cluster import ADMIN, TRANSIENT, Cluster, eventually
 from crossings.truth import HOUR, INLINE_MAX, deadline_of, expect, now_ms
 from harness import wait_until
+from lab.nodes import Client, RpcError, looks
 from starling import _placement
 
 FEATURES = []

@@ -1,10 +1,10 @@
 """The rows of sorted collections."""
 
-from chaos.nodes import RpcError, looks
 from crossings.bucket import AtomicCollection, Collection
 from crossings.features import Feature, error_of
 from crossings.truth import HOUR, expect
 from harness import wait_until
+from lab.nodes import RpcError, looks
 
 # The events after which even the watch of an append-only collection may have to start again.
 RESTARTING_EVENTS = ("clear", "undo_clear", "encrypted_chain", "recover")

@@ -11,13 +11,14 @@ import unittest
 from unittest import mock
 
 from chaos import arguments
-from chaos.drivers.driver import Driver, Endpoint, Failure, Retry, Target
+from chaos import plan
+from chaos.drivers.driver import Driver, Failure, Retry, Target
 from chaos.drivers.kvcli import retries_in
 from chaos.faults.schedule import rounds
-from chaos.trial import plan
-from chaos.trial.history import History, records
+from chaos.history import History, records
 from chaos.workloads import steps, values
 from chaos.workloads.session import Session
+from lab.network import Endpoint
 
 
 def first_rounds(faults, seed, count):

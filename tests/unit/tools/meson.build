@@ -24,7 +24,7 @@ test('unit tools',
   suite: ['unit', 'tools', 'os'], timeout: 120)
 test('unit chaos', python,
   args: files('chaos_test.py'),
-  env: {'PYTHONPATH': '@0@/tools:@0@/src/python'.format(meson.project_source_root()), 'KVNODE': kvnode.full_path(),
+  env: {'PYTHONPATH': '@0@/tools/python:@0@/src/python'.format(meson.project_source_root()), 'KVNODE': kvnode.full_path(),
         'KVBENCH': kvbench.full_path()},
   depends: [kvnode, kvbench],
   suite: ['unit', 'tools'])

@@ -1,0 +1,1 @@
+"""kvchaos: injects faults into a cluster of `lab`, records what its clients see, and has that history checked."""

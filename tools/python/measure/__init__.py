@@ -1,0 +1,1 @@
+"""Produces the figures of the manual, on clusters of `lab`."""
