@@ -66,11 +66,13 @@ def lint(linter: str, files: list[str], build: Path) -> int:
             return subprocess.run([linter, "--max-line-length=120", *python], check=False).returncode
         case "mypy":
             package = [name for name in no_tests if name.startswith(TYPED)]
-            others = [name for name in no_tests if not name.startswith(TYPED)]
-            command = [linter, "--scripts-are-modules", "--explicit-package-bases", "--follow-imports=silent"]
-            environment = {**os.environ, "MYPYPATH": "tools:src/python:tests/lint:tests/runner"}
-            return max(subprocess.run(one, env=environment, check=False).returncode
-                       for one in ([*command, "--strict", *package], [*command, *others]))
+            others = [name for name in no_tests if not name.startswith(TYPED) and name.endswith(".py")]
+            # Each script is checked alone, as __main__, because it may have the name of the package that it calls.
+            scripts = [[name] for name in no_tests if not name.endswith(".py")]
+            command = [linter, "--explicit-package-bases", "--follow-imports=silent"]
+            environment = {**os.environ, "MYPYPATH": "tools/python:src/python:tests/lint:tests/runner"}
+            return max(subprocess.run([*command, *one], env=environment, check=False).returncode
+                       for one in (["--strict", *package], others, *scripts))
     sys.exit(f"newer: there is no linter {linter}")
 
 
