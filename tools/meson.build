@@ -6,7 +6,8 @@ tool_args = '-DSTARLING_VERSION="@0@"'.format(meson.project_version())
 # Only what is included in quotes is looked for here: beside C++'s <compare>, there is a program of that name.
 tools_include = declare_dependency(compile_args: '-iquote' + meson.current_source_dir())
 
-version = static_library('version', 'common/version.cpp', cpp_args: tool_args, implicit_include_directories: false)
+version = static_library('version', 'common/version.cpp', cpp_args: tool_args, dependencies: tools_include,
+  implicit_include_directories: false)
 
 kvnode = executable('kvnode', 'kvnode/main.cpp', cpp_args: tool_args, dependencies: [jemalloc, runtime, cli11, fmt],
   implicit_include_directories: false,
@@ -51,7 +52,7 @@ kvcli = executable('kvcli', completion_scripts,
   'kvcli/data/upload_commands.cpp',
   'kvcli/lock/descendants.cpp', 'kvcli/lock/guard.cpp', 'kvcli/lock/guarded_process.cpp', 'kvcli/lock/lock_command.cpp',
   'kvcli/lock/signal_stop.cpp',
-  'kvcli/output/agreement.cpp', 'kvcli/output/exit_code.cpp', 'kvcli/output/member_words.cpp',
+  'kvcli/output/agreement.cpp', 'kvcli/output/exit_code.cpp', 'kvcli/output/json_of.cpp', 'kvcli/output/member_words.cpp',
   'kvcli/output/output.cpp', 'kvcli/output/progress.cpp',
   'kvcli/parsing/as_typed.cpp', 'kvcli/parsing/grammar_builder.cpp', 'kvcli/parsing/position.cpp',
   'kvcli/parsing/repeated_flags.cpp', 'kvcli/parsing/run_line.cpp', 'kvcli/parsing/suggestions.cpp',
@@ -110,12 +111,13 @@ install_data('kvcli/completion/kvcli.fish', install_dir: share / 'fish/vendor_co
 # kvchaos runs from a folder of its own, because Python looks beside a script for what that imports.
 kvchaos = find_program('kvchaos')
 install_data('kvchaos', install_dir: share / 'starling', install_mode: 'rwxr-xr-x')
-caches = ['__pycache__']
-foreach package : ['drivers', 'faults', 'lab', 'report', 'trial', 'workloads']
-  caches += package / '__pycache__'
+left_out = ['__pycache__', 'compare']
+foreach package : ['drivers', 'faults', 'recipes', 'report', 'trial', 'workloads']
+  left_out += package / '__pycache__'
 endforeach
-foreach package : ['chaos', '../src/python/starling']
-  install_subdir(package, install_dir: share / 'starling', exclude_directories: caches)
+foreach package : ['python/lab', 'python/measure', 'python/chaos', '../src/python/starling']
+  install_subdir(package, install_dir: share / 'starling', exclude_directories: left_out,
+    exclude_files: ['backup_cost.py', 'repair_table.py'])
 endforeach
 to_prefix = ''
 foreach _ : get_option('bindir').split('/')

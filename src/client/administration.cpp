@@ -1,4 +1,3 @@
-#include "client/cluster_answer.hpp"
 #include "client/implementation.hpp"
 #include "security/random.hpp"
 
@@ -26,12 +25,12 @@ Result<RepairStatus> Client::repair_status() {
 Result<std::uint32_t> Client::repair_now(std::optional<std::uint32_t> partition) {
   auto call = impl_->new_call(protocol::method("repair.now"));
   call->request.add(protocol::partition, partition);
-  return impl_->run<std::uint32_t>(std::move(call), "partitions");
+  return impl_->run<std::uint32_t>(std::move(call), results::RepairBegun());
 }
 
 Result<std::uint64_t> Client::reclaim(milliseconds timeout) {
   return impl_->run<std::uint64_t>(impl_->new_call(protocol::method("cluster.reclaim"), {}, {}, timeout),
-                                   "large_values");
+                                   results::Reclaimed());
 }
 
 Result<Founded> Client::init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes) {

@@ -39,7 +39,7 @@ void Backup::summarize(std::uint32_t partition, const ReadOptions& options, Call
   auto call =
       client_.impl_->new_call(protocol::method("backup.summary"), {std::uint64_t{partition}}, options, options.timeout);
   call->token = token_within(partition, partitions_);
-  client_.impl_->submit(std::move(call), std::move(then), "summaries");
+  client_.impl_->submit(std::move(call), std::move(then), results::Summaries());
 }
 
 void Backup::read_ranges(std::uint32_t partition, std::string_view ranges, std::string_view cursor,

@@ -152,7 +152,8 @@ Result<Written> Client::remove(std::string_view key, const WriteOptions& options
 }
 
 void Client::touch(std::string_view key, milliseconds ttl, const WriteOptions& options, Callback<bool> then) {
-  impl_->submit(impl_->new_write(protocol::method("kv.touch"), {key, ttl.count()}, options), std::move(then), "found");
+  impl_->submit(impl_->new_write(protocol::method("kv.touch"), {key, ttl.count()}, options), std::move(then),
+                results::Touched());
 }
 Result<bool> Client::touch(std::string_view key, milliseconds ttl, const WriteOptions& options) {
   return impl_->wait<bool>([&](auto then) { touch(key, ttl, options, then); });

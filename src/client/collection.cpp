@@ -7,6 +7,7 @@ namespace starling::api {
 namespace {
 
 /// Repeats item.count or item.delete_range until no cursor is left, and returns the sum.
+template <class List>
 Result<std::uint64_t> sum_over_range(auto& impl, const protocol::Method& method, std::string_view collection,
                                      const RangeOptions& options) {
   std::uint64_t sum = 0;
@@ -15,7 +16,7 @@ Result<std::uint64_t> sum_over_range(auto& impl, const protocol::Method& method,
     auto call = impl.begin_on_key(method, {collection}, options);
     call->request.add(protocol::cursor, cursor);
     call->request.add_all(options, impl.terms_of(*call));
-    Result<RangePart> part = impl.template run<RangePart>(std::move(call));
+    Result<RangePart> part = impl.template run<RangePart>(std::move(call), List());
     if (!part && method.writes() && sum > 0)
       return Error{ErrorCode::in_doubt, Outcome::in_doubt,
                    "the range is partly deleted (at least " + std::to_string(sum) + " items): " + part.error().message};
@@ -70,7 +71,7 @@ Result<Written> Collection::remove(std::string_view key, const WriteOptions& opt
 
 void Collection::touch(std::string_view key, milliseconds ttl, const WriteOptions& options, Callback<bool> then) const {
   auto call = impl_->new_write(protocol::method("item.touch"), {name_, key, ttl.count()}, options);
-  impl_->submit(std::move(call), std::move(then), "found");
+  impl_->submit(std::move(call), std::move(then), results::Touched());
 }
 Result<bool> Collection::touch(std::string_view key, milliseconds ttl, const WriteOptions& options) const {
   return impl_->wait<bool>([&](auto then) { touch(key, ttl, options, then); });
@@ -88,11 +89,11 @@ Result<ScanPage> Collection::query(const QueryOptions& options) const {
 ItemQuery Collection::items(QueryOptions options) const { return {*this, std::move(options)}; }
 
 Result<std::uint64_t> Collection::count(const RangeOptions& options) const {
-  return sum_over_range(*impl_, protocol::method("item.count"), name_, options);
+  return sum_over_range<results::ItemCount>(*impl_, protocol::method("item.count"), name_, options);
 }
 
 Result<std::uint64_t> Collection::remove_range(const RangeOptions& options) const {
-  return sum_over_range(*impl_, protocol::method("item.delete_range"), name_, options);
+  return sum_over_range<results::ItemsDeleted>(*impl_, protocol::method("item.delete_range"), name_, options);
 }
 
 std::optional<Result<ScanItem>> ItemQuery::next() {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "client/cluster_answer.hpp"
+#include "client/answer.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"
 

@@ -4,6 +4,7 @@
 
 #include "client/error.hpp"
 #include "client/fields.hpp"
+#include "protocol/results/node.hpp"
 
 namespace starling::client {
 namespace {
@@ -114,16 +115,16 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
     const bool refused = error.code == api::ErrorCode::unauthenticated;
     return refused && usable_ ? log_in_again(error.message) : break_off(connection_, error.message, error.code);
   }
-  std::vector<std::string> features;
-  Field hello{{}, answer.content};
-  hello.for_each([&](Field& field) {
-    field("node", node_id_);
-    field("cluster_id", cluster_id_);
-    field("features", features);
-  });
+  struct {
+    std::string& node;
+    std::string& cluster_id;
+    std::vector<std::string> features;
+  } greeting{node_id_, cluster_id_};
+  Field hello({}, answer.content);
+  hello.read_fields(results::Hello(), greeting);
   if (!hello.value.ok()) return give_up("the node answers the greeting with something else");
   features_ = 0;
-  for (const std::string& feature : features) features_ |= feature_named(feature);
+  for (const std::string& feature : greeting.features) features_ |= feature_named(feature);
   next_clock_ = (features_ & feature_named("clock")) != 0 ? std::optional(began_) : std::nullopt;
   if (std::exchange(usable_, true)) return;  // it was asked for life
   trying_ = false;

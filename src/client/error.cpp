@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/fields.hpp"
+#include "protocol/results/plain.hpp"
 
 namespace starling {
 namespace {
@@ -56,15 +57,16 @@ api::Error client::decode_error(wire::Reader error) {
     Code code = code_named(words.substr(0, space));
     return {code, outcome_of(code), std::string(words.substr(std::min(space + 1, words.size()))), {}};
   }
-  api::Error decoded{Code::malformed, api::Outcome::refused, {}, {}};
-  Field{{}, error}.for_each([&](Field& field) {
-    if (field.name == "name") decoded.code = code_named(field.value.bytes());
-    field("message", decoded.message);
-    field("acked", decoded.acked);
-    if (field.name == "retry_after_ms")
-      decoded.retry_after = std::chrono::milliseconds(std::min<std::uint64_t>(field.value.natural(), 60'000));
-  });
-  decoded.outcome = outcome_of(decoded.code);
+  struct {
+    std::optional<std::string> name;
+    std::string message;
+    std::vector<std::string> acked;
+    std::uint64_t retry_after_ms{};
+  } map;
+  Field({}, error).read_fields(results::Error(), map);
+  const Code code = map.name ? code_named(*map.name) : Code::malformed;
+  api::Error decoded{code, outcome_of(code), std::move(map.message), std::move(map.acked)};
+  decoded.retry_after = std::chrono::milliseconds(std::min<std::uint64_t>(map.retry_after_ms, 60'000));
   return decoded;
 }
 

@@ -2,39 +2,73 @@
 
 #include <chrono>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "client/error.hpp"
 #include "format/msgpack_reader.hpp"
-#include "starling/result.hpp"
+#include "protocol/results/field.hpp"
 #include "starling/types.hpp"
 
-/// Reads results into structs. A struct names its fields in an overload of name_fields().
+/// Reads results into structs, by their lists of fields (protocol/results).
 namespace starling::client {
 
-/// One entry of a map, with a reader of that value alone: an unknown field is passed over, so a newer node may send
-/// more.
-struct Field {
+namespace results = protocol::results;
+
+/// One entry of a map, with a reader at its value. An unknown field is passed over, so a newer node may send more.
+struct Field : results::Receiver {
+  Field(BytesView key, wire::Reader at_value) : name(key), value(at_value) {}
+
   BytesView name;
   wire::Reader value;
 
-  /// Reads the value into `member` if this is the field `wanted`.
-  [[gnu::always_inline]] void operator()(BytesView wanted, auto& member) {
-    if (name == wanted) read(member);
+  /// Compares the name. Unlike operator==, this always compiles to a few instructions for a literal.
+  [[gnu::always_inline]] bool is(BytesView wanted) const {
+    return name.size() == wanted.size() && std::memcmp(name.data(), wanted.data(), wanted.size()) == 0;
   }
-  /// The same for a field that may be nil, which leaves the member as it is.
-  void unless_nil(BytesView wanted, auto& member) {
-    if (name == wanted && !value.nil()) read(member);
+
+  /// Visits a row of a list: reads the value into `member` if this is the field `wanted`. A field that may be absent
+  /// may also be nil.
+  template <class When>
+  [[gnu::always_inline]] void operator()(BytesView wanted, auto type, When, auto& member) {
+    if constexpr (!results::Is<decltype(member), results::Unused>)
+      if (is(wanted) && (std::same_as<When, results::Always> || !value.nil())) read_as(type, member);
   }
-  /// Calls `visit` with each field of the value, which must be a map.
+
+  /// Calls `visit` with each field of the value, which must be a map. It reads the field's whole value, or nothing.
   void for_each(const auto& visit) {
-    for (std::size_t left = value.map(); left > 0; --left) {
-      Field field{value.bytes(), wire::Reader(value.skip())};
+    for (std::size_t left = value.map(); left > 0 && value.ok(); --left) {
+      const BytesView key = value.bytes();
+      Field field(key, value);
       visit(field);
-      if (!field.value.ok()) value.fail();
+      if (field.value.rest().size() == value.rest().size()) field.value.skip();
+      value = field.value;
+    }
+  }
+
+  template <class List>
+  void read_fields(List, auto& to) {
+    for_each([&](Field& field) { List::fields(field, results::unused, to); });
+  }
+
+  /// Reads a value of a list's type. Where the member has another shape, an overload of read_whole() does it.
+  template <class Type>
+  void read_as(Type type, auto& to) {
+    if constexpr (requires { read_whole(*this, type, to); }) {
+      read_whole(*this, type, to);
+    } else if constexpr (requires { typename Type::Otherwise; }) {
+      if (!value.nil()) read_as(typename Type::Otherwise(), to);
+    } else if constexpr (requires { to.has_value(); }) {
+      read_as(type, to.emplace());
+    } else if constexpr (std::derived_from<Type, results::Map>) {
+      read_fields(type, to);
+    } else if constexpr (requires { to.emplace_back(); }) {
+      for (std::size_t left = value.array(); left > 0 && value.ok(); --left)
+        read_as(typename Type::Item(), to.emplace_back());
+    } else {
+      read(to);
     }
   }
 
@@ -50,6 +84,10 @@ struct Field {
   void read(std::chrono::milliseconds& time) {
     time = std::chrono::milliseconds(value.nil() ? 0 : value.natural(INT64_MAX));
   }
+  void read(std::chrono::microseconds& time) { time = std::chrono::microseconds(value.natural()); }
+  void read(std::chrono::system_clock::time_point& time) {
+    time = std::chrono::system_clock::time_point(std::chrono::milliseconds(value.natural()));
+  }
   void read(api::Level& level) {
     using api::Level;
     level = Level::number(0);
@@ -60,34 +98,6 @@ struct Field {
   void read(std::set<std::string>& strings) {
     for (std::size_t left = value.array(); left > 0 && value.ok(); --left) strings.emplace(value.bytes());
   }
-  template <class T>
-  void read(std::vector<T>& items) {
-    for (std::size_t left = value.array(); left > 0 && value.ok(); --left) read(items.emplace_back());
-  }
-  template <class T>
-  void read(std::optional<T>& item) {
-    read(item.emplace());
-  }
-  /// Reads a struct. One that is not simply a map has an overload of read_whole().
-  template <class T>
-  void read(T& whole) {
-    if constexpr (requires { read_whole(*this, whole); })
-      read_whole(*this, whole);
-    else
-      for_each([&](Field& field) { name_fields(field, whole); });
-  }
 };
-
-/// Returns a result as a T; or, given a name, that field of it. Fails with `malformed` for a result that is not what
-/// docs/reference/protocol.md says.
-template <class T>
-api::Result<T> decode(wire::Reader result, BytesView name = {}) {
-  T decoded{};
-  Field whole{{}, result};
-  name.empty() ? whole.read(decoded) : whole.for_each([&](Field& field) { field(name, decoded); });
-  if (whole.value.ok()) return decoded;
-  return refuse(api::ErrorCode::malformed,
-                "the node's answer is not what the protocol says; is it of another version?");
-}
 
 }  // namespace starling::client

@@ -151,14 +151,14 @@ struct Client::Impl {
            Callback<Written> then);
   void remove(CollectionName collection, std::string_view key, const WriteOptions& options, Callback<Written> then);
 
-  /// Starts a call. `then` gets its result, or the field of its result that a literal names.
-  template <class T>
-  void submit(std::unique_ptr<Call> call, Callback<T> then, std::string_view field = {}) {
+  /// Starts a call. `then` gets its result. Name the result's type unless it follows from T.
+  template <class T, class Type = ResultType<T>>
+  void submit(std::unique_ptr<Call> call, Callback<T> then, Type = {}) {
     if (const protocol::Option* option = call->request.refused())
       return then(
           refuse(ErrorCode::invalid, std::string(call->name()).append(" takes no option ").append(option->name)));
-    call->finish = [field, then = std::move(then)](Result<wire::Reader> result) mutable {
-      then(result ? decode<T>(*result, field) : std::unexpected(std::move(result).error()));
+    call->finish = [then = std::move(then)](Result<wire::Reader> result) mutable {
+      then(result ? decode<T, Type>(*result) : std::unexpected(std::move(result).error()));
     };
     background.submit(std::move(call));
   }
@@ -185,9 +185,9 @@ struct Client::Impl {
   }
 
   /// Submits a call, and waits for its result.
-  template <class T>
-  Result<T> run(std::unique_ptr<Call> call, std::string_view field = {}) {
-    return wait<T>([&](Callback<T> then) { submit(std::move(call), std::move(then), field); });
+  template <class T, class Type = ResultType<T>>
+  Result<T> run(std::unique_ptr<Call> call, Type type = {}) {
+    return wait<T>([&](Callback<T> then) { submit(std::move(call), std::move(then), type); });
   }
 };
 

@@ -5,7 +5,7 @@
 namespace starling::client {
 namespace {
 
-static_assert(protocol::options_max <= 15, "the number of options fits in the first byte of their map");
+static_assert(protocol::options_max <= wire::MapHeader::entries_max);
 
 void pack_item(wire::Packer& packer, std::string_view bytes) { wire::pack_bin(packer, bytes); }
 void pack_item(wire::Packer& packer, Text name) { wire::pack_str(packer, name.text); }
@@ -28,7 +28,7 @@ std::size_t capacity_for(std::span<const Parameter> parameters) {
 /// Counts and names an option. Its value goes to `packer`.
 struct Request::Entry {
   Entry(Request& request, const protocol::Option& option) : sink(request.params_) {
-    ++request.params_[request.map_at_];
+    request.options_.count_entry(request.params_);
     wire::pack_str(packer, option.name);
   }
 
@@ -44,8 +44,7 @@ void Request::begin(const protocol::Method& method, std::span<const Parameter> p
   wire::Packer packer(sink);
   packer.pack_array(static_cast<std::uint32_t>(parameters.size() + 1));
   for (const Parameter& parameter : parameters) std::visit([&](auto item) { pack_item(packer, item); }, parameter);
-  map_at_ = params_.size();
-  packer.pack_map(0);
+  options_ = wire::MapHeader(params_);
 }
 
 bool Request::check(const protocol::Option& option) {

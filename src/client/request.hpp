@@ -10,6 +10,7 @@
 
 #include "base/bytes.hpp"
 #include "client/options.hpp"
+#include "format/msgpack_map.hpp"
 
 namespace starling::client {
 
@@ -113,7 +114,7 @@ class Request {
 
   const protocol::Method* method_{};
   Bytes params_;
-  std::size_t map_at_{};  ///< the offset of the byte that counts the options
+  wire::MapHeader options_;  ///< in `params_`
   const protocol::Option* refused_{};
   Features needs_{};
 };

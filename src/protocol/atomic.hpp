@@ -34,41 +34,35 @@ inline constexpr Option with_receipts{.name = "receipts", .type = Type::flag, .s
     .help = "Add each key's receipts, and the atomic items, for a backup", .excludes = &keys_only};
 
 inline constexpr Options atomic_write_options{&bucket, &in_collection, &timeout_ms, &request_id, &retry_age_ms};
-inline constexpr std::string_view atomic_written = "{applied, version, found?, value?, type?, ttl_ms?}";
 
 inline constexpr Method atomic_methods[]{
   {.name = "atomic.get", .since = "0.4.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::proposer, .help = "Read an atomic key", .parameters = {&key},
-   .options = {&bucket, &in_collection, &timeout_ms, &request_id, &other_kind},
-   .result = "{found, value, type?, version, ttl_ms?, other_kind?}",
+   .options = {&bucket, &in_collection, &timeout_ms, &request_id, &other_kind}, .result = "AtomicState",
    .routes = {{{"GET", "HEAD"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.put", .since = "0.4.0", .permission = Permission::write, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Write an atomic key", .parameters = {&key, &atomic_value},
    .options = {{&if_version, &if_absent, &ttl_ms, &keep_ttl, &queue_ms}, atomic_write_options},
-   .result = atomic_written, .routes = {{{"PUT"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
+   .result = "AtomicWritten", .routes = {{{"PUT"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.add", .since = "0.4.0", .permission = Permission::write, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Add to a counter", .parameters = {&key, &addend},
-   .options = {{&ttl_ms}, atomic_write_options}, .result = "{value, version, ttl_ms?}",
+   .options = {{&ttl_ms}, atomic_write_options}, .result = "Counter",
    .routes = {{{"POST"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.delete", .since = "0.4.0", .permission = Permission::write, .effect = Effect::by_request_id,
    .target = Target::proposer, .help = "Delete an atomic key", .parameters = {&key},
-   .options = {{&if_version, &if_value}, atomic_write_options},
-   .result = "{applied, found?, value?, type?, version?, ttl_ms?}",
+   .options = {{&if_version, &if_value}, atomic_write_options}, .result = "AtomicWritten",
    .routes = {{{"DELETE"}, "/v1/atomic/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.watch", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::proposer, .help = "Wait until an atomic key has another version", .parameters = {&key, &version},
-   .options = {&bucket, &in_collection, &timeout_ms}, .result = "{found, value, type?, version, ttl_ms?}",
+   .options = {&bucket, &in_collection, &timeout_ms}, .result = "AtomicState",
    .routes = {{{"GET", "HEAD"}, "/v1/watch/{key}", Format::atomic}}, .strict = true},
   {.name = "atomic.scan", .since = "0.4.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::member, .help = "List the atomic keys of a bucket",
-   .options = {{&bucket, &prefix, &request_id}, page_options},
-   .result = "{items: [{key, value, type?, version, ttl_ms?, expires_ms?} ...], cursor}",
+   .options = {{&bucket, &prefix, &request_id}, page_options}, .result = "AtomicPage",
    .routes = {{{"GET", "HEAD"}, "/v1/atomic", Format::listing}}, .strict = true},
   {.name = "atomic.scan_all", .since = "0.4.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::member, .help = "List the atomic keys of all buckets, which needs read_all",
-   .options = {{&with_receipts}, page_options},
-   .result = "{items: [{bucket, collection?, key, value, type?, version, ttl_ms?, expires_ms?, receipts?} ...], cursor}",
-   .strict = true},
+   .options = {{&with_receipts}, page_options}, .result = "AtomicPage", .strict = true},
 };
 // clang-format on
 

@@ -61,7 +61,7 @@ struct Method {
   /// Positional. The last may be given as an option if `options` lists it too.
   List<const Option*, parameters_max> parameters{};
   Options options{};
-  std::string_view result{};  ///< its shape, for the reference
+  std::string_view result{};  ///< its type in protocol/results
   List<Route, 3> routes{};
   std::string_view text_verb{};  ///< its command on the text port
   bool strict{};                 ///< refuses unknown options, which the methods of the first releases ignore

@@ -54,48 +54,43 @@ inline constexpr Option roles{.name = "roles", .type = Type::list, .since = "0.4
     .max = granted_max, .flag = "--role"};
 
 inline constexpr Options grant_options{&read_buckets, &write_buckets, &read_all, &write_all, &roles, &timeout_ms};
-inline constexpr std::string_view policy_result = "{epoch, changed, unaware}";
 
 inline constexpr Method policy_methods[]{
   {.name = "cluster.finish_upgrade", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Enable the features that older releases cannot read", .options = {&timeout_ms},
-   .result = policy_result, .routes = {json_post("/v1/cluster/finish_upgrade")}},
+   .result = "PolicyChange", .routes = {json_post("/v1/cluster/finish_upgrade")}},
   {.name = "bucket.list", .since = "0.4.0", .permission = Permission::login, .effect = Effect::reads,
    .target = Target::cluster, .help = "List the buckets with their sizes and defaults",
-   .options = {&defaults_only, &timeout_ms},
-   .result = "{buckets: [{name, keys?, bytes?, items?, conflicts, ttl_ms?, r?, w?, compression?, atomic_items?} ...], "
-             "warning?}",
+   .options = {&defaults_only, &timeout_ms}, .result = "BucketList",
    .routes = {json_get("/v1/bucket/list")}, .strict = true},
   {.name = "bucket.set", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Change a bucket's defaults", .parameters = {&bucket_name},
    .options = {&conflicts, &default_ttl_ms, &default_r, &default_w, &compression, &item_kind, &timeout_ms},
-   .result = policy_result,
+   .result = "PolicyChange",
    .routes = {json_post("/v1/bucket/set")}, .strict = true},
   {.name = "bucket.audit", .since = "0.5.0", .permission = Permission::write, .effect = Effect::idempotent,
    .target = Target::cluster, .help = "Record in the audit log that the caller is clearing or importing a bucket",
    .parameters = {&audited_action}, .options = {&bucket, &prefix, &timeout_ms}, .result = "nil", .strict = true},
   {.name = "user.list", .since = "0.4.0", .permission = Permission::backup, .effect = Effect::reads,
-   .target = Target::cluster, .help = "List the users, and when their tokens were last used",
-   .result = "{users: [{name, read, write, read_all, write_all, roles, token_hash, expires_ms?, last_used_ms?, "
-             "previous_token_hash?, previous_expires_ms?, previous_last_used_ms?} ...], unreported}",
+   .target = Target::cluster, .help = "List the users, and when their tokens were last used", .result = "Users",
    .routes = {json_get("/v1/user/list")}, .manages_users = true},
   {.name = "user.add", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Add a user", .parameters = {&user_name, &token_hash},
    .options = {{&token_expires_ms, &previous_token_hash, &previous_expires_ms}, grant_options},
-   .result = policy_result, .routes = {json_post("/v1/user/add")}, .manages_users = true},
+   .result = "PolicyChange", .routes = {json_post("/v1/user/add")}, .manages_users = true},
   {.name = "user.grant", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Give a user permissions", .parameters = {&user_name}, .options = grant_options,
-   .result = policy_result, .routes = {json_post("/v1/user/grant")}, .manages_users = true},
+   .result = "PolicyChange", .routes = {json_post("/v1/user/grant")}, .manages_users = true},
   {.name = "user.revoke", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Take permissions from a user", .parameters = {&user_name},
-   .options = grant_options, .result = policy_result, .routes = {json_post("/v1/user/revoke")}, .manages_users = true},
+   .options = grant_options, .result = "PolicyChange", .routes = {json_post("/v1/user/revoke")}, .manages_users = true},
   {.name = "user.rotate", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Replace a user's token", .parameters = {&user_name, &token_hash},
-   .options = {&keep_old, &token_expires_ms, &if_current, &timeout_ms}, .result = policy_result,
+   .options = {&keep_old, &token_expires_ms, &if_current, &timeout_ms}, .result = "PolicyChange",
    .routes = {json_post("/v1/user/rotate")}, .manages_users = true},
   {.name = "user.remove", .since = "0.4.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Remove a user", .parameters = {&user_name}, .options = {&timeout_ms},
-   .result = policy_result, .routes = {json_post("/v1/user/remove")}, .manages_users = true},
+   .result = "PolicyChange", .routes = {json_post("/v1/user/remove")}, .manages_users = true},
 };
 // clang-format on
 

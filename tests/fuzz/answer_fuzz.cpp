@@ -1,6 +1,5 @@
 #include "client/answer.hpp"
 
-#include "client/cluster_answer.hpp"
 #include "client/error.hpp"
 #include "format/msgpack_scan.hpp"
 #include "fuzz.hpp"

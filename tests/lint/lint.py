@@ -9,6 +9,7 @@ clock, thread, random device or unordered iteration; files and functions stay sm
 Includes have no cycle, and match the architecture page (includes.py).
 Links and mentions of pages lead somewhere, and the manual's index is complete (links.py).
 Files that may be compiled together agree on their names (together.py).
+No MessagePack map has a size that is counted by hand.
 System tests have no bare sleep (sleeps.py).
 The Python packages have no import cycle, and only lab starts nodes (packages.py).
 """
@@ -76,6 +77,9 @@ EVERYWHERE_FORBIDDEN = [
     (r"\t", "a tab"),
     (r"\b(TODO|FIXME|XXX)\b", "a note to self; do it, or say it in the issue tracker"),
 ]
+# The size of a MessagePack map is that of one container, or the number of entries that cmsgpack finds in a Lua table.
+COUNTED_MAP = re.compile(r"\bpack_map\((?!\s*static_cast<std::uint32_t>\([\w.]+\.size\(\)\)\))")
+PACKS_LUA_TABLES = "src/redis/lua/cmsgpack.cpp"
 
 FILE_LINES_MAX = 450
 FUNCTION_LINES_MAX = 75
@@ -153,6 +157,9 @@ def check_file(path: str, text: str):
         for number, name in unordered_iterations(code):
             found.append((number, f"iterates the unordered container '{name}': its order is not part of the seed"))
     if path.startswith(("src/", "include/", "tools/")):
+        for match in COUNTED_MAP.finditer(code) if path != PACKS_LUA_TABLES else ():
+            found.append((code.count("\n", 0, match.start()) + 1,
+                          "a map's size is counted by hand: give it a list in protocol/results, or a wire::MapHeader"))
         if len(lines) > FILE_LINES_MAX:
             found.append((1, f"{len(lines)} lines: split it by idea"))
         for number, length in long_functions(lines):
@@ -180,6 +187,8 @@ def check_tree(root: Path):
 
 
 PLANTED = [
+    ("tools/x.cpp", "packer.pack_map(3);\n", "counted by hand"),
+    ("src/client/x.cpp", "packer.pack_map(static_cast<std::uint32_t>(query.size() + 1));\n", "counted by hand"),
     ("src/gateway/http/codecs/x.cpp", "ask(port::GetRequest{key});\n", "core request"),
     ("src/gateway/redis/x.cpp", "void run(Task& task) { task.forward(op::Get{key}); }\n", "core request"),
     ("src/gateway/text/x.cpp", '#include "gateway/tasks/requests.hpp"\n', "core request"),
@@ -210,6 +219,7 @@ PLANTED_INCLUDES = [
     ("src/admin/x.cpp", "node/node.hpp"),
 ]
 INNOCENT = [
+    ("src/client/x.cpp", "packer.pack_map(static_cast<std::uint32_t>(target.query.size()));\n"),
     ("src/node/x.cpp", '#include "storage/commands.hpp"\n#include "membership/membership.hpp"\n'),
     ("src/runtime/x.cpp", '#include <uv.h>\n#include "storage/shard.hpp"\n#include <thread>\n'),
     ("src/coordinator/x.cpp", "std::unordered_map<int, int> open_;\nopen_.find(1);\nfor (int a : sorted) f(a);\n"),

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "client/cluster_answer.hpp"
+#include "client/answer.hpp"
 #include "client/request.hpp"
 
 namespace starling::bench {

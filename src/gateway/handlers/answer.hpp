@@ -7,7 +7,6 @@
 #include "base/ids.hpp"
 #include "format/msgpack_packer.hpp"
 #include "gateway/operation/operation.hpp"
-#include "gateway/results/describe.hpp"
 #include "port/client.hpp"
 
 namespace starling::gateway {
@@ -20,9 +19,5 @@ void pack_error(wire::Packer& packer, ErrorShape shape, const Error& error, std:
 void pack_outcome(wire::Packer& packer, ErrorShape shape, const Call& call, const Outcome& reply);
 /// Packs only the result, of a reply that has one.
 void pack_result(wire::Packer& packer, const Call& call, const Outcome& reply);
-
-/// What was done for a request, as a field "trace", and which writes values come from, as "origins".
-void pack_trace(Fields& fields, wire::Packer& packer, std::span<const port::TraceStep> trace);
-void pack_origins(Fields& fields, wire::Packer& packer, std::span<const port::Origin> origins);
 
 }  // namespace starling::gateway

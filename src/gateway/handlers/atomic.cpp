@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "base/request_name.hpp"
-#include "gateway/results/describe.hpp"
+#include "gateway/results/keys.hpp"
 
 namespace starling::gateway {
 
@@ -77,10 +77,19 @@ Result<> check_added(const Outcome& reply) {
   return counter ? Result<>() : std::unexpected(counter.error());
 }
 
-void pack_deleted(wire::Packer& packer, const Call& call, const Outcome& outcome) {
+struct CounterView {
+  const port::AtomicReply& reply;
+  std::int64_t sum{};
+};
+
+/// Packs an add that has passed check_added().
+void pack_added(wire::Packer& packer, const Call&, const Outcome& outcome) {
   const auto& reply = std::get<port::AtomicReply>(outcome);
-  if (reply.found() && !reply.applied) return pack_atomic(packer, call, reply);
-  fields_with_other_kind(packer, 1, call.other_kind).boolean("applied", reply.applied);
+  pack_as(packer, results::Counter(), CounterView{reply, counter_of(reply).value()});
+}
+
+void pack_deleted(wire::Packer& packer, const Call& call, const Outcome& outcome) {
+  pack_atomic_deleted(packer, call, std::get<port::AtomicReply>(outcome));
 }
 
 }  // namespace
@@ -90,7 +99,7 @@ std::span<const Handler> atomic_handlers() {
   static constexpr Handler handlers[]{
       {protocol::method("atomic.get"), decode_atomic<AtomicKind::get>},
       {protocol::method("atomic.put"), decode_atomic<AtomicKind::put>},
-      {protocol::method("atomic.add"), decode_atomic<AtomicKind::add>, nullptr, check_added},
+      {protocol::method("atomic.add"), decode_atomic<AtomicKind::add>, pack_added, check_added},
       {protocol::method("atomic.delete"), decode_atomic<AtomicKind::remove>, pack_deleted},
       {protocol::method("atomic.watch"), decode_atomic<AtomicKind::get>},
       {protocol::method("atomic.scan"), decode_scan<true, false>},
@@ -125,29 +134,6 @@ Result<> check_types_known(const Call& call, const Outcome& outcome) {
     return refuse_collection("the atomic key " + gateway::quoted(key), item.type);
   }
   return {};
-}
-
-void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply& reply) {
-  const bool conditional = call.method->has(protocol::if_version);
-  const bool shows_ttl = reply.ttl_ms != 0 && !(conditional && reply.applied);
-  const bool shows_deadline = shows_ttl && call.method->permission == Permission::backup;
-  const bool shows_type = shows_collection(reply);
-  const bool shows_receipts = reply.found() && !reply.receipts.empty();
-  Fields fields = fields_with_other_kind(
-      packer, (reply.applied ? 2 : 3 + conditional) + shows_type + shows_ttl + shows_deadline + shows_receipts,
-      call.other_kind);
-  if (conditional) fields.boolean("applied", reply.applied);
-  if (!reply.applied) {
-    fields.boolean("found", reply.found());
-    reply.found() ? fields.bytes("value", reply.value) : void(packer.pack("value").pack_nil());
-  } else if (!conditional) {
-    packer.pack("value").pack_int64(counter_of(reply).value());
-  }
-  if (shows_type) fields.text("type", name_of(reply.type));
-  fields.natural("version", reply.version);
-  if (shows_ttl) fields.natural("ttl_ms", reply.ttl_ms);
-  if (shows_deadline) fields.natural("expires_ms", reply.expires);
-  if (shows_receipts) fields.bytes("receipts", reply.receipts);
 }
 
 }  // namespace starling::gateway

@@ -5,15 +5,9 @@
 /// The parameters and results of the atomic.* methods.
 namespace starling::gateway {
 
-inline bool shows_collection(const port::AtomicReply& reply) {
-  return reply.found() && !reply.applied && reply.type != ValueType::string;
-}
-
 /// Returns the counter after an add. Fails with `invalid` if the add was not applied.
 Result<std::int64_t> counter_of(const port::AtomicReply& reply);
 /// Fails if the result has a collection that the client would take for a string.
 Result<> check_types_known(const Call& call, const Outcome& outcome);
-/// Packs a result in the shape of its method. An add must have been applied.
-void pack_atomic(wire::Packer& packer, const Call& call, const port::AtomicReply& reply);
 
 }  // namespace starling::gateway

@@ -1,5 +1,5 @@
 #include "gateway/handlers/handler.hpp"
-#include "gateway/results/describe.hpp"
+#include "gateway/results/packer.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -45,10 +45,7 @@ Action decode_backup_summary(Arguments& arguments, Options& options) {
 }
 
 void pack_summaries(wire::Packer& packer, const Call&, const Outcome& outcome) {
-  const auto& summaries = std::get<port::BackupReply>(outcome).summaries;
-  Fields fields(packer, 1);
-  fields.array("summaries", summaries.size());
-  for (const Bytes& summary : summaries) wire::pack_bin(packer, summary);
+  pack_as(packer, results::Summaries(), std::get<port::BackupReply>(outcome));
 }
 
 Action decode_backup_finished(Arguments& arguments, Options&) {
@@ -72,13 +69,15 @@ Action decode_backup_get(Arguments& arguments, Options& options) {
   return op::Direct{port::BackupGetRequest{stored_key_of(arguments), options.r, options.timeout}};
 }
 
+struct StoredStateView {
+  std::span<const Bytes> states;
+  BytesView context;
+};
+
 void pack_states(wire::Packer& packer, const Call&, const Outcome& outcome) {
   const auto& reply = std::get<port::BackupReply>(outcome);
   const auto states = reply.items.empty() ? std::span<const Bytes>() : reply.items.front().states;
-  Fields fields(packer, 2);
-  fields.array("states", states.size());
-  for (const Bytes& state : states) wire::pack_bin(packer, state);
-  fields.bytes("context", reply.context);
+  pack_as(packer, results::StoredState(), StoredStateView{states, reply.context});
 }
 
 Action decode_backup_put(Arguments& arguments, Options& options) {

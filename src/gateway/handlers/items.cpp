@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "gateway/handlers/handler.hpp"
-#include "gateway/results/describe.hpp"
+#include "gateway/results/keys.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -45,11 +45,14 @@ Action decode_delete_range(Arguments& arguments, Options&) {
   return op::DeleteRange{read_item_range(arguments), Bytes(arguments.bytes(protocol::cursor))};
 }
 
-void pack_item_count(wire::Packer& packer, const Call& call, const Outcome& outcome) {
-  const auto& part = std::get<port::ScanReply>(outcome);
-  Fields fields(packer, 2);
-  fields.natural(call.method->writes() ? "deleted" : "count", part.count);
-  fields.bytes("cursor", part.cursor);
+template <class List>
+void pack_range_part(wire::Packer& packer, const Call&, const Outcome& outcome) {
+  pack_as(packer, List(), std::get<port::ScanReply>(outcome));
+}
+
+void pack_item_changes(wire::Packer& packer, const Call& call, const Outcome& outcome) {
+  const auto& reply = std::get<port::ScanReply>(outcome);
+  pack_as(packer, results::ItemChanges(), PageView{reply, {reply, call}});
 }
 
 Action decode_item_watch(Arguments& arguments, Options&) {
@@ -76,9 +79,9 @@ Action decode_collections(Arguments& arguments, Options& options) {
 std::span<const Handler> item_handlers() {
   static constexpr Handler handlers[]{
       {protocol::method("item.query"), decode_query<op::Query::Shows::values>},
-      {protocol::method("item.count"), decode_query<op::Query::Shows::count>, pack_item_count},
-      {protocol::method("item.delete_range"), decode_delete_range, pack_item_count},
-      {protocol::method("item.watch"), decode_item_watch},
+      {protocol::method("item.count"), decode_query<op::Query::Shows::count>, pack_range_part<results::ItemCount>},
+      {protocol::method("item.delete_range"), decode_delete_range, pack_range_part<results::ItemsDeleted>},
+      {protocol::method("item.watch"), decode_item_watch, pack_item_changes},
       {protocol::method("item.collections"), decode_collections},
       {protocol::method("item.scan"), decode_item_scan<false>},
       {protocol::method("item.scan_all"), decode_item_scan<true>},

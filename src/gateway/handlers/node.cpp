@@ -1,7 +1,9 @@
 #include <fmt/format.h>
 
 #include "gateway/handlers/handler.hpp"
-#include "gateway/results/describe.hpp"
+#include "gateway/results/cluster.hpp"
+#include "gateway/results/packer.hpp"
+#include "protocol/results/cluster.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -42,7 +44,7 @@ Action decode_repair_now(Arguments& arguments, Options&) {
 }
 
 void pack_reclaimed(wire::Packer& packer, const Call&, const Outcome& reply) {
-  Fields(packer, 1).natural("large_values", std::get<Done>(reply).count);
+  pack_as(packer, results::Reclaimed(), std::get<Done>(reply));
 }
 
 Action decode_ready(Arguments&, Options&) { return op::Direct{port::StatusRequest{.ask_members = false}}; }

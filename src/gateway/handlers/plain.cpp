@@ -1,7 +1,7 @@
 #include "format/msgpack_reader.hpp"
 #include "gateway/handlers/decode.hpp"
 #include "gateway/handlers/handler.hpp"
-#include "gateway/results/describe.hpp"
+#include "gateway/results/keys.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -26,7 +26,7 @@ Action decode_touch(Arguments& arguments, Options&) {
 }
 
 void pack_touched(wire::Packer& packer, const Call& call, const Outcome& reply) {
-  fields_with_other_kind(packer, 1, call.other_kind).boolean("found", std::get<port::PutReply>(reply).siblings > 0);
+  pack_as(packer, results::Touched(), WrittenView{std::get<port::PutReply>(reply), call.other_kind});
 }
 
 Action decode_exists(Arguments& arguments, Options& options) {

@@ -1,13 +1,11 @@
-#include "gateway/handlers/users.hpp"
+// The parameters of the user.* methods and of cluster.finish_upgrade.
 
-#include <algorithm>
 #include <charconv>
 #include <set>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include "gateway/results/describe.hpp"
+#include "gateway/handlers/handler.hpp"
 
 namespace starling::gateway {
 
@@ -56,34 +54,6 @@ ring::Grants read_grants(Arguments& arguments) {
   return grants;
 }
 
-void pack_user(wire::Packer& packer, const ring::User& user, const std::map<TokenHash, WallTime>& last_used) {
-  const ring::Grants& grants = user.grants;
-  const auto used_ms = [&](const std::optional<TokenHash>& token) -> std::uint64_t {
-    return token && last_used.contains(*token) ? last_used.at(*token).unix_ms : 0;
-  };
-  std::map<std::string_view, std::uint64_t> times{{"expires_ms", user.expires_ms},
-                                                  {"last_used_ms", used_ms(user.token)},
-                                                  {"previous_expires_ms", user.previous_expires_ms},
-                                                  {"previous_last_used_ms", used_ms(user.previous_token)}};
-  std::erase_if(times, [](const auto& time) { return time.second == 0; });
-  Fields fields(packer, static_cast<std::uint32_t>(times.size()) + (user.previous_token ? 8 : 7));
-  fields.text("name", user.name);
-  fields.array("read", grants.read.size());
-  for (const Bytes& bucket : grants.read) wire::pack_bin(packer, bucket);
-  fields.array("write", grants.write.size());
-  for (const Bytes& bucket : grants.write) wire::pack_bin(packer, bucket);
-  fields.boolean("read_all", grants.read_all);
-  fields.boolean("write_all", grants.write_all);
-  const auto granted = [&](const UserRole& role) { return grants.*role.granted; };
-  fields.array("roles", static_cast<std::size_t>(std::ranges::count_if(user_roles, granted)));
-  for (const UserRole& role : user_roles)
-    if (granted(role)) wire::pack_str(packer, role.name);
-  fields.text("token_hash", fmt::format("{:02x}", fmt::join(user.token, "")));
-  if (user.previous_token)
-    fields.text("previous_token_hash", fmt::format("{:02x}", fmt::join(*user.previous_token, "")));
-  for (const auto& [name, unix_ms] : times) fields.natural(name, unix_ms);
-}
-
 template <ring::PolicyChange::Kind kind>
 Action decode_policy_change(Arguments& arguments, Options& options) {
   ring::PolicyChange change;
@@ -114,22 +84,6 @@ std::span<const Handler> user_handlers() {
       {protocol::method("user.remove"), decode_policy_change<Edit::remove>},
   };
   return handlers;
-}
-
-void pack_policy_reply(wire::Packer& packer, const port::PolicyReply& reply) {
-  Fields fields(packer, 3);
-  fields.natural("epoch", reply.epoch.value);
-  fields.boolean("changed", reply.changed);
-  fields.array("unaware", reply.unaware.size());
-  for (const std::string& name : reply.unaware) wire::pack_str(packer, name);
-}
-
-void pack_users(wire::Packer& packer, const port::UsersReply& reply) {
-  Fields fields(packer, 2);
-  fields.array("unreported", reply.unreported.size());
-  for (const std::string& name : reply.unreported) wire::pack_str(packer, name);
-  fields.array("users", reply.users.size());
-  for (const ring::User& user : reply.users) pack_user(packer, user, reply.last_used);
 }
 
 }  // namespace starling::gateway

@@ -9,7 +9,6 @@
 #include <set>
 
 #include "client/answer.hpp"
-#include "client/cluster_answer.hpp"
 #include "client/cluster_view.hpp"
 #include "client/error.hpp"
 #include "client/request.hpp"

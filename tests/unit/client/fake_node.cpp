@@ -105,7 +105,9 @@ bool FakeNode::answer(BytesView request, std::string& token, Bytes& out) {
   if (method == "hello") {
     ++greetings_;
     reader.array();
-    Field{{}, reader}.for_each([&](Field& field) { field("token", token); });
+    Field{{}, reader}.for_each([&](Field& field) {
+      if (field.name == "token") field.read(token);
+    });
   }
   std::unique_lock lock(mutex_);
   const bool admitted = token == token_;

@@ -86,13 +86,7 @@ ExitCode ring(Session& session, api::Client& client, const RingArguments& argume
   if (!arguments.key.empty()) return show_place_of_key(session, *ring, arguments.key);
   if (!arguments.collection.empty()) return show_place_of_key(session, *ring, arguments.collection, true);
   if (session.settings.format == Format::json) {
-    print_json({{"cluster_id", ring->cluster_id},
-                {"epoch", ring->epoch},
-                {"replicas", ring->replicas},
-                {"stage", ring->stage},
-                {"members", json_members(ring->members)},
-                {"assignment", ring->assignment},
-                {"moving", json_of(ring->moving)}});
+    print_json(json_of(*ring));
     return ExitCode::ok;
   }
   print_line(fmt::format("Cluster {}, ring {}, {} partitions, {} replicas of each key.", ring->cluster_id, ring->epoch,

@@ -96,16 +96,6 @@ void print_collections(const api::Status& status) {
   table.print();
 }
 
-Json json_collections(const api::Status& status) {
-  Json array = Json::array();
-  for (const auto& [bucket, name, items, bytes] : status.collections)
-    array.push_back({{"bucket", json_bytes(bucket)},
-                     {"name", name ? json_bytes(*name) : Json()},
-                     {"items", items},
-                     {"bytes", bytes}});
-  return array;
-}
-
 /// Asks again for up to 0.3 s while a live member's usage is missing: the first request makes the node poll the others.
 api::Result<api::Status> status_with_usage(api::Client& client) {
   const auto is_missing = [](const api::Member& one) { return one.in_ring && one.state == "alive" && !one.usage; };
@@ -117,29 +107,10 @@ api::Result<api::Status> status_with_usage(api::Client& client) {
 }
 
 void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads) {
-  Json warnings = status.warnings;
-  if (const std::string warning = plain_warning(status); !warning.empty()) warnings.push_back(warning);
-  print_json({{"ready", status.ready},
-              {"cluster_id", status.cluster_id},
-              {"epoch", status.epoch},
-              {"replicas", status.replicas},
-              {"partitions", status.partitions},
-              {"partitions_below_quorum", status.partitions_below_quorum},
-              {"partitions_degraded", status.partitions_degraded},
-              {"failures_tolerated", json_of(status.failures_tolerated)},
-              {"members", json_members(status.members)},
-              {"change", json_of(status.change)},
-              {"waiting", json_of(status.waiting)},
-              {"uploads", json_uploads(uploads)},
-              {"backup_age_ms", status.backup_age ? Json(status.backup_age->count()) : Json()},
-              {"users_age_ms", status.users_age ? Json(status.users_age->count()) : Json()},
-              {"garbage", json_of(status.garbage)},
-              {"collections", json_collections(status)},
-              {"upgrade_finished", status.upgrade_finished},
-              {"upgrade_pending", status.upgrade_pending},
-              {"security", json_of(status.security)},
-              {"warnings", warnings},
-              {"problems", json_of(status.problems)}});
+  Json json = json_of(status);
+  json["uploads"] = json_of(uploads);
+  if (const std::string warning = plain_warning(status); !warning.empty()) json["warnings"].push_back(warning);
+  print_json(json);
 }
 
 void print_backup(const api::Status& status) {

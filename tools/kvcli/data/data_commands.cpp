@@ -14,6 +14,7 @@
 #include "kvcli/data/other_kind.hpp"
 #include "kvcli/data/prefix_commands.hpp"
 #include "kvcli/data/trace_format.hpp"
+#include "kvcli/output/json_of.hpp"
 #include "kvcli/output/output.hpp"
 
 /// get, put, delete, exists, list: one key, or a walk over all.
@@ -49,8 +50,8 @@ Json json_reading(const GetArguments& arguments, const api::Holding& there) {
                   {"context", to_base64(there.context)}};
   if (there.version) reading["version"] = *there.version;
   if (arguments.options.trace) {
-    reading["origins"] = json_origins(there.origins);
-    reading["trace"] = json_trace(there.trace);
+    reading["origins"] = json_of(there.origins);
+    reading["trace"] = json_of(there.trace);
   }
   return with_ttl(std::move(reading), there);
 }
@@ -77,7 +78,7 @@ ExitCode show_written(Session& session, const KeyScope& scope, const api::Result
   if (session.settings.format == Format::json) {
     Json line = {
         {"siblings", written->siblings}, {"context", to_base64(written->context)}, {"stand_ins", written->stand_ins}};
-    if (!written->trace.empty()) line["trace"] = json_trace(written->trace);
+    if (!written->trace.empty()) line["trace"] = json_of(written->trace);
     print_json(with_other_kind(std::move(line), other_kind));
   } else if (!written->trace.empty()) {
     say_trace(**session.client(), written->trace);

@@ -25,21 +25,4 @@ void say_origins(const std::vector<api::Origin>& origins) {
                     std::chrono::floor<std::chrono::seconds>(origins[i].written), origins[i].write, origins[i].writer));
 }
 
-Json json_trace(const std::vector<api::TraceStep>& trace) {
-  Json steps = Json::array();
-  for (const api::TraceStep& step : trace)
-    steps.push_back({{"after_us", step.after.count()}, {"node", step.node}, {"what", step.what}});
-  return steps;
-}
-
-Json json_origins(const std::vector<api::Origin>& origins) {
-  Json all = Json::array();
-  for (const api::Origin& origin : origins)
-    all.push_back(
-        {{"writer", origin.writer},
-         {"write", origin.write},
-         {"written_ms", std::chrono::floor<std::chrono::milliseconds>(origin.written.time_since_epoch()).count()}});
-  return all;
-}
-
 }  // namespace starling::cli

@@ -13,7 +13,4 @@ void say_trace(api::Client& client, const std::vector<api::TraceStep>& trace);
 /// Prints which write created each value.
 void say_origins(const std::vector<api::Origin>& origins);
 
-Json json_trace(const std::vector<api::TraceStep>& trace);
-Json json_origins(const std::vector<api::Origin>& origins);
-
 }  // namespace starling::cli

@@ -6,6 +6,7 @@
 
 #include "backup/environment.hpp"
 #include "base/words.hpp"
+#include "kvcli/output/json_of.hpp"
 
 namespace starling::cli {
 namespace {
@@ -19,7 +20,7 @@ ExitCode list_uploads(Session& session, api::Client& client) {
   const auto uploads = client.uploads({.timeout = uploads_timeout(session)});
   if (!uploads) return report(uploads.error());
   if (session.settings.format == Format::json) {
-    print_json(json_uploads(*uploads));
+    print_json(json_of(*uploads));
     return ExitCode::ok;
   }
   Table table({"ID", "STATE", "STORED", "AGE", "BUCKET", "KEY"});
@@ -64,18 +65,6 @@ void print_upload_summary(const std::vector<api::UploadInfo>& uploads) {
   print_line(fmt::format("Unfinished uploads: {} with {}. The largest is for key {} and began {} ago.", uploads.size(),
                          bytes_in_words(bytes), backup::quote_key(largest.key), in_words(largest.age)));
   print_line(fmt::format("  → If it is abandoned, free its space with 'kvcli uploads abort {}'.", largest.id));
-}
-
-Json json_uploads(const std::vector<api::UploadInfo>& uploads) {
-  Json json = Json::array();
-  for (const api::UploadInfo& upload : uploads)
-    json.push_back({{"id", upload.id},
-                    {"state", upload.state},
-                    {"bytes", upload.bytes},
-                    {"age_ms", upload.age.count()},
-                    {"bucket", json_bytes(upload.bucket)},
-                    {"key", json_bytes(upload.key)}});
-  return json;
 }
 
 }  // namespace starling::cli

@@ -14,6 +14,5 @@ void add_upload_commands(const Builder& build);
 std::vector<api::UploadInfo> uploads_for_status(api::Client& client, const api::Status& status);
 /// Prints their total size and names the largest.
 void print_upload_summary(const std::vector<api::UploadInfo>& uploads);
-Json json_uploads(const std::vector<api::UploadInfo>& uploads);
 
 }  // namespace starling::cli

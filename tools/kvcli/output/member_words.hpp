@@ -8,7 +8,7 @@
 #include "kvcli/output/json_of.hpp"
 #include "starling/types.hpp"
 
-/// The members of a cluster, in words and as JSON.
+/// The members of a cluster, in words.
 namespace starling::cli {
 
 /// By its name, its id, or its peer address; or by its host name, if none of `members` matches exactly.
@@ -29,8 +29,6 @@ std::string names_of(const std::vector<Node>& members, const std::vector<std::st
 
 /// By name, node2 before node10.
 bool comes_before(const api::Member& one, const api::Member& other);
-
-Json json_members(const std::vector<api::Member>& members);
 
 /// In how many partitions' lists each member of a ring is, by its place among the ring's members: in
 /// a ring that changes the present lists, and the next ones.

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "kvcli/output/json_of.hpp"
+
 namespace starling::cli {
 
 ExitCode report_policy_error(const api::Error& error, std::string_view check) {
@@ -22,7 +24,7 @@ ExitCode report_file_error(const backup::Failure& failure) {
 
 void print_policy_report(const Session& session, const api::PolicyReport& report, std::string_view summary,
                          Json fields) {
-  fields.update(Json{{"epoch", report.epoch}, {"changed", report.changed}, {"unaware", report.unaware}});
+  fields.update(json_of(report));
   session.settings.format == Format::json ? print_json(fields) : print_line(summary);
   std::fflush(stdout);
   say_unaware(report);

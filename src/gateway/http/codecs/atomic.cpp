@@ -7,6 +7,7 @@
 #include "gateway/http/codecs/representation.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/results/keys.hpp"
 #include "redis/encoding/value_json.hpp"
 
 namespace starling::gateway::http {

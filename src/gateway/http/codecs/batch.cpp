@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "gateway/handlers/answer.hpp"
 #include "gateway/handlers/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/batch_items.hpp"
 #include "gateway/http/json/errors.hpp"
+#include "gateway/http/json/results.hpp"
 #include "gateway/http/syntax/fields.hpp"
 
 namespace starling::gateway::http {
@@ -40,17 +40,6 @@ Outcome combine(Outcome one, Outcome other) {
   if (written == nullptr && written_too == nullptr) return other;
   failure.error = {ErrorCode::in_doubt, "some of the values are written, others are not: " + failure.error.message};
   return std::move(failure);
-}
-
-void add_trace(Json& object, const port::GetReply& reply) {
-  if (reply.trace.empty()) return;
-  Bytes packed;
-  wire::BytesSink sink(packed);
-  wire::Packer packer(sink);
-  Fields fields(packer, 2);
-  pack_origins(fields, packer, reply.origins);
-  pack_trace(fields, packer, reply.trace);
-  object.update(json_of_msgpack(packed));
 }
 
 op::Put put_of(const ring::Key& key, BatchItem& item, std::size_t index) {
@@ -94,8 +83,7 @@ class BatchCodec final : public Codec {
     if (const auto* failure = std::get_if<port::Failure>(&outcome)) {
       json["error"] = json_of_error(failure->error, failure->acked);
     } else if (const auto* read = std::get_if<port::GetReply>(&outcome)) {
-      add_read(json, read->values, read->context, read->ttls_ms, call.signer());
-      add_trace(json, *read);
+      add_read(json, *read, call.signer());
     } else {
       add_written(json, std::get<port::PutReply>(outcome));
     }

@@ -6,7 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "gateway/results/describe.hpp"
+#include "gateway/results/presence.hpp"
+#include "protocol/results/status.hpp"
 
 namespace starling::gateway::http {
 
@@ -26,7 +27,8 @@ Metric members_by_state(const port::StatusReply& status) {
   for (const wire::MemberState state : states) {
     const auto count = std::ranges::count_if(
         status.members, [&](const port::MemberInfo& member) { return member.in_ring && member.update.state == state; });
-    members.samples.push_back({{{"state", std::string(name_of(state))}}, static_cast<double>(count)});
+    members.samples.push_back(
+        {{{"state", std::string(word_of(results::MemberState(), state))}}, static_cast<double>(count)});
   }
   return members;
 }

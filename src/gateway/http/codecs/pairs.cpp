@@ -15,6 +15,7 @@
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/json/read_json.hpp"
+#include "gateway/http/json/results.hpp"
 #include "gateway/operation/names.hpp"
 
 namespace starling::gateway::http {

@@ -14,9 +14,9 @@
 #include "base/ids.hpp"
 #include "base/utf8.hpp"
 #include "gateway/http/json/errors.hpp"
+#include "gateway/http/json/results.hpp"
 #include "gateway/http/syntax/fields.hpp"
 #include "gateway/results/ttl.hpp"
-#include "redis/encoding/value_json.hpp"
 
 namespace starling::gateway::http {
 
@@ -115,8 +115,7 @@ Response negotiate(const Request& request, port::GetReply& reply, const std::str
   if (count > 1 && weight_of(accepted, "multipart/mixed") > weight_of(accepted, "application/json"))
     return multipart(std::move(reply.values), etag);
   Json json = Json::object();
-  if (reply.version) json["item_version"] = *reply.version;
-  add_read(json, reply.values, reply.context, reply.ttls_ms, signer);
+  add_read(json, reply, signer);
   return json_response(count > 1 ? 300 : 200, json);
 }
 
@@ -132,11 +131,7 @@ Response negotiate(const Request& request, port::AtomicReply& reply) {
         fmt::format("the key holds a Redis {}, not a string: send Accept: application/json", name_of(reply.type));
     return json_response(406, json_of_error({ErrorCode::invalid, fault}, {}));
   }
-  Json json{{"found", true}};
-  starling::redis::add_value(json, reply.type, reply.value);
-  json["version"] = reply.version;
-  if (reply.ttl_ms != 0) json["ttl_ms"] = reply.ttl_ms;
-  return json_response(200, json);
+  return json_response(200, json_of_atomic(reply));
 }
 
 void add_ttl_header(Response& response, std::uint64_t ttl_ms) {

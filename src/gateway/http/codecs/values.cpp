@@ -5,10 +5,9 @@
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/codecs/representation.hpp"
 #include "gateway/http/json/errors.hpp"
+#include "gateway/http/json/results.hpp"
 #include "gateway/http/routing/parameters.hpp"
 #include "gateway/http/syntax/fields.hpp"
-#include "gateway/results/ttl.hpp"
-#include "redis/encoding/value_json.hpp"
 
 namespace starling::gateway::http {
 
@@ -66,54 +65,27 @@ class WriteCodec final : public Codec {
 
   Response encode(const Call&, Outcome&& outcome) override {
     const auto& written = std::get<port::PutReply>(outcome);
-    Json json = Json::object();
-    add_written(json, written);
+    std::string_view warning;
     if (!written.version && (request_.has("if-match") || request_.has("if-none-match")))
-      json["warning"] =
+      warning =
           "the condition was not checked atomically, so a concurrent write may have passed it too: "
           "that needs an atomic key, or a bucket with atomic items";
+    Json json = Json::object();
+    add_written(json, written, warning);
     Response response = with_version(json_response(200, json), {.version = written.version.value_or(0)});
     if (written.context.empty()) return response;
     return std::move(response).with("Starling-Context", to_base64(written.context));
   }
 };
 
-void add_scanned(Json& object, const port::ScanReply::Item& item, const large::Signer& signer) {
-  if (item.version != 0 && !item.context.empty()) object["item_version"] = item.version;
-  if (item.version == 0 || !item.context.empty())
-    return add_read(object, item.values, item.context, item.ttls_ms, signer);
-  starling::redis::add_value(object, item.type, item.values.front());
-  object["version"] = item.version;
-  if (const std::uint64_t ttl_ms = ttl_of_key(item.ttls_ms); ttl_ms != 0) object["ttl_ms"] = ttl_ms;
-}
-
 class ListingCodec final : public Codec {
  public:
   using Codec::Codec;
 
   Response encode(const Call& call, Outcome&& outcome) override {
-    const auto& page = std::get<port::ScanReply>(outcome);
-    if (!call.method->has(protocol::limit))
-      return json_response(
-          200, {{call.method->writes() ? "deleted" : "count", page.count}, {"after", to_base64(page.cursor)}});
-    Json items = Json::array();
-    for (const auto& item : page.items) {
-      Json one = Json::object();
-      if (!item.collection.empty()) one["collection"] = json_of_bytes(item.collection);
-      one["key"] = json_of_bytes(item.key);
-      if (item.deleted) one["deleted"] = true;
-      if (!call.options.keys_only) add_scanned(one, item, call.signer(item.key));
-      items.push_back(std::move(one));
-    }
-    Json json = Json::object();
-    if (const auto& query = endpoint_.target.query; query.contains("bucket"))
-      json["bucket"] = json_of_bytes(query.at("bucket"));
-    json["items"] = Json::array();
-    json[call.method->has(protocol::position) ? "position" : "after"] = to_base64(page.cursor);
-    if (page.more) json["more"] = true;
-    if (!page.more && call.method->has(protocol::position)) json["caught_up"] = true;
-    json["items"] = std::move(items);  // last: adding a member copies the others
-    return json_response(200, json);
+    std::optional<BytesView> bucket;
+    if (const auto& query = endpoint_.target.query; query.contains("bucket")) bucket = query.at("bucket");
+    return json_response(200, json_of_listing(call, std::get<port::ScanReply>(outcome), bucket));
   }
 };
 

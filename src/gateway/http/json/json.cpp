@@ -1,14 +1,11 @@
 #include "gateway/http/json/json.hpp"
 
-#include <algorithm>
 #include <string>
 
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
 #include "base/utf8.hpp"
 #include "format/msgpack_reader.hpp"
-#include "gateway/http/syntax/handles.hpp"
-#include "gateway/results/ttl.hpp"
 
 namespace starling::gateway::http {
 
@@ -56,16 +53,6 @@ Json json_of_bytes(BytesView bytes) {
   return {{"base64", to_base64(bytes)}};
 }
 
-Json json_of_stored(BytesView stored, const large::Signer& signer) {
-  if (!format::large::is_wrapped(stored)) return json_of_bytes(stored);
-  const format::large::Content content = format::large::unwrap(Bytes(stored));
-  const format::large::Manifest* manifest = content.manifest();
-  if (manifest == nullptr) return json_of_bytes(std::get<Bytes>(content.value));
-  Json json{{"size", manifest->bytes}, {"path", path_of(*manifest, signer)}};
-  if (!content.type.empty()) json["type"] = json_of_bytes(content.type);
-  return json;
-}
-
 Json json_of_msgpack(BytesView packed) {
   wire::Reader reader(packed);
   return read(reader);
@@ -95,24 +82,6 @@ void pack_json(wire::Packer& packer, const Json& json) {
   } else {
     packer.pack_nil();
   }
-}
-
-void add_read(Json& object, const std::vector<Bytes>& stored, BytesView context,
-              const std::vector<std::uint64_t>& ttls_ms, const large::Signer& signer) {
-  object["values"] = Json::array();
-  object["context"] = to_base64(context);  // first: adding a member copies the others
-  if (std::ranges::any_of(stored, [](const Bytes& value) { return !format::large::type_in(value).empty(); }))
-    for (const Bytes& value : stored) object["content_types"].push_back(json_of_bytes(format::large::type_in(value)));
-  for (const std::uint64_t left : ttls_ms) object["ttls_ms"].push_back(left == 0 ? Json() : Json(left));
-  if (const std::uint64_t ttl_ms = ttl_of_key(ttls_ms); ttl_ms != 0) object["ttl_ms"] = ttl_ms;
-  for (const Bytes& value : stored) object["values"].push_back(json_of_stored(value, signer));
-}
-
-void add_written(Json& object, const port::PutReply& reply) {
-  object["siblings"] = reply.siblings;
-  if (reply.version) object["item_version"] = *reply.version;
-  if (!reply.context.empty()) object["context"] = to_base64(reply.context);
-  for (const NodeId node : reply.stand_ins) object["stand_ins"].push_back(to_string(node));
 }
 
 std::string to_text(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }

@@ -12,6 +12,7 @@
 #include "base/base64.hpp"
 #include "base/duration_text.hpp"
 #include "base/request_name.hpp"
+#include "format/msgpack_map.hpp"
 #include "format/msgpack_packer.hpp"
 #include "gateway/handlers/decode.hpp"
 #include "gateway/http/syntax/fields.hpp"
@@ -137,6 +138,18 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
   return {};
 }
 
+/// Returns the most parameters that the query of any route may have.
+consteval std::size_t query_parameters_max() {
+  std::size_t most = 0;
+  for (const Method& method : protocol::methods) {
+    std::size_t count = method.parameters.size() + 1;  // with Route::extra
+    for (const Option* option : method.options) count += option->http.empty() ? 0 : 1;
+    most = std::max(most, count);
+  }
+  return most;
+}
+static_assert(query_parameters_max() < wire::MapHeader::entries_max, "a query and a context fit in one small map");
+
 }  // namespace
 
 std::optional<bool> read_flag(std::string_view text) {
@@ -175,11 +188,17 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
     if (auto packed = pack_positional(packer, parameter, endpoint); !packed) return std::unexpected(packed.error());
 
   const auto context = method.has(protocol::context) ? request.field("starling-context") : "";
-  packer.pack_map(static_cast<std::uint32_t>(endpoint.target.query.size() + !context.empty()));
-  if (!context.empty() && !pack_text(packer.pack("context"), {{}, &protocol::context}, context))
-    return fail(ErrorCode::bad_context, "the header Starling-Context is not base64");
-  for (const auto& [name, text] : endpoint.target.query)
+  // Only distinct parameters of the route are counted, and no route has more than the header can count.
+  const wire::MapHeader options(params);
+  if (!context.empty()) {
+    if (!pack_text(packer.pack("context"), {{}, &protocol::context}, context))
+      return fail(ErrorCode::bad_context, "the header Starling-Context is not base64");
+    options.count_entry(params);
+  }
+  for (const auto& [name, text] : endpoint.target.query) {
     if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());
+    options.count_entry(params);
+  }
   return decode(method, params);
 }
 

@@ -1,0 +1,40 @@
+#pragma once
+
+#include "protocol/results/field.hpp"
+
+/// The results of a backup's reads.
+namespace starling::protocol::results {
+
+/// An array of a stored key, the parts of its state, and its number of values.
+struct StoredKey {};
+
+/// A page of a partition.
+struct StoredPage : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("items", Array<StoredKey>, always, "0.2.0", from.items, to.items,
+          "The keys, including deleted and internal ones");
+    FIELD("cursor", Opaque, always, "0.2.0", from.cursor, to.cursor, "For the next page; empty after the last");
+    FIELD("compressed", Flag, unless_empty, "0.5.0", from.compressed, to.compressed,
+          "The states may have compressed values");
+    FIELD("sums", Array<Hash>, unless_empty, "0.5.0", from.sums, to.sums, "A hash of each item");
+  }
+};
+
+/// The stored state of one key.
+struct StoredState : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("states", Array<Opaque>, always, "0.3.0", from.states, to.states,
+          "The parts of the state, to be restored in this order");
+    FIELD("context", Opaque, always, "0.3.0", from.context, to.context,
+          "A write with this context replaces all the key's values");
+  }
+};
+
+/// The hashes of a partition.
+struct Summaries : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("summaries", Array<Opaque>, always, "0.5.0", from.summaries, to, "One for each replica that was read");
+  }
+};
+
+}  // namespace starling::protocol::results
