@@ -15,7 +15,7 @@ from pathlib import Path
 PROGRAM = "clang-tidy-19"
 FOLDERS = ("src", "tools")
 # The first includes the kernel's TCP header, which conflicts with libc's. The others have their own main().
-ALONE = ("src/runtime/net/packets.cpp", "tools/kvcheck/main.cpp", "tools/generator/dump.cpp")
+ALONE = ("src/runtime/net/packets.cpp", "tools/kvcheck/main.cpp", "tools/python/generate/dump.cpp")
 # The compiler flags that affect parsing.
 WHAT_IS_READ = ("-I", "-iquote", "-isystem", "-D", "-std=")
 # Marks the simulator's second build of the core.

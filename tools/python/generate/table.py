@@ -10,7 +10,7 @@ from pathlib import Path
 from types import SimpleNamespace as Row
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 
 
 def enumerators() -> dict[str, list[str]]:
@@ -27,6 +27,6 @@ def read_methods() -> list[Row]:
         return Row(**{key: names[key][value] if key in names else value for key, value in members.items()})
 
     with tempfile.TemporaryDirectory() as directory:
-        subprocess.run([*shlex.split(os.environ.get("CXX", "c++")), "-std=c++2b", "-Isrc", "tools/generator/dump.cpp",
-                        "-o", f"{directory}/dump"], cwd=ROOT, check=True)
+        subprocess.run([*shlex.split(os.environ.get("CXX", "c++")), "-std=c++2b", "-Isrc",
+                        Path(__file__).with_name("dump.cpp"), "-o", f"{directory}/dump"], cwd=ROOT, check=True)
         return json.loads(subprocess.check_output(f"{directory}/dump"), object_hook=row)

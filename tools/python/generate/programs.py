@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Iterator
 from typing import Any
 
-from chaos.programs import program
+from lab.programs import program
 
 from .blocks import filled, sections
 from .reference import code, table
@@ -38,7 +38,7 @@ def command_parts(*command: str) -> Iterator[str]:
     yield f"### {name}\n\n{escaped(parts[''][0])}."
     if not parsed.is_group():
         if "Examples" not in parts:
-            sys.exit(f"'kvcli {name}' has no example: add one to tools/kvcli/parsing/grammar.cpp, and rebuild")
+            sys.exit(f"'kvcli {name}' has no example: add one to tools/kvcli/grammar.cpp, and rebuild")
         yield f"Usage: `{parsed.usage}`"
         yield definitions("Argument or flag", parts.get("Arguments", []) + parts["Options"])
         yield escaped("\n".join(parts.get("Notes", [])).strip())

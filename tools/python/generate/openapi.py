@@ -1,10 +1,12 @@
-"""Writes docs/openapi.json from the method table and docs/openapi.toml, which explains its own notation."""
+"""Writes docs/openapi.json from the methods, their results and docs/openapi.toml, which explains its own notation."""
 
 import json
+import re
 import tomllib
 from http import HTTPStatus
 from typing import Any
 
+from . import results
 from .table import ROOT, Row
 
 Json = dict[str, Any]
@@ -32,7 +34,7 @@ def schema(short: Any) -> Any:
     if isinstance(short, list):
         return [schema(item) for item in short]
     if isinstance(short, dict):
-        own = {key: schema(value) if key in ("like", "items", "oneOf", "anyOf") else value
+        own = {key: schema(value) if key in ("like", "items", "oneOf", "anyOf", "allOf") else value
                for key, value in short.items()}
         return own.pop("like", {}) | own
     if short.endswith("[]"):
@@ -43,8 +45,35 @@ def schema(short: Any) -> Any:
                        properties={name.rstrip("?"): schema(kind) for name, _, kind in members if kind})
     if short in ("string", "integer", "boolean", "object", "null"):
         return {"type": short}
+    if short not in SOURCE["schemas"]:
+        return result_schema(short)
     named = SOURCE["schemas"][short]
     return schema(named) if short.islower() else reference("schemas", short)
+
+
+def result_schema(expression: str) -> Json:
+    """Returns the schema of a type of src/protocol/results. That of a map is a reference."""
+    name, inner = results.unwrap(expression)
+    if name == "Array":
+        return {"type": "array", "items": schema(inner)}
+    if name == "OrNil":
+        return {"oneOf": schema([inner, "null"])}
+    if words := results.TYPES[name].words:
+        return {"type": "string", "enum": words}
+    return reference("schemas", name) if results.TYPES[name].fields else schema(SOURCE["simple_types"][name])
+
+
+def add_maps(schemas: Json, user: Any) -> None:
+    """Adds the schemas of the result maps that `user` refers to, directly or through others."""
+    for name in re.findall(r"#/components/schemas/(\w+)", json.dumps(user)):
+        if name in schemas:
+            continue
+        fields = [field for field in results.TYPES[name].fields if field.only != "RPC"]
+        properties = {field.name: schema(field.type) | {"description": f"{field.meaning}."} for field in fields}
+        schemas[name] = present(description=results.TYPES[name].description, type="object",
+                                required=[field.name for field in fields if field.when == "always"],
+                                properties=properties) | SOURCE["maps"].get(name, {})
+        add_maps(schemas, properties)
 
 
 def message(kind: str, short: Any, description: str = "") -> Json:
@@ -100,15 +129,17 @@ def path_parameter(parameters: Json, path: str, option: Row) -> Json:
 
 
 def operation(parameters: Json, method: Row, route: Row, verb: str) -> Json:
-    first = SOURCE["operations"].get(f"{route.verbs[0]} {route.path}", {"200": {"json": "object"}})
+    first = SOURCE["operations"].get(f"{route.verbs[0]} {route.path}", {})
     first = SOURCE["operations"].get(first.get("like"), {}) | first
     name = first.get("id", method.name.replace(".", "_")) + ("" if verb == route.verbs[0] else f"_{verb.lower()}")
     entry = first | {"id": name} | SOURCE["operations"].get(f"{verb} {route.path}", {})
+    if route.format in ("json", "result", "listing"):
+        entry["200"] = {"json": method.result} | entry.get("200", {})
     query = [query_parameter(parameters, one.name, one.option, one.option in method.parameters) for one in route.query]
     has_json = route.format == "json" and route.verbs[0] != "GET"  # fetch() refuses a GET with a body
     body = json_body(method, SOURCE["members"] | entry.get("members", {})) if has_json else {}
     responses = {status: message("responses", short, f"{HTTPStatus(int(status)).phrase}.")
-                 for status, short in entry.items() if status.isdigit()}
+                 for status, short in sorted(entry.items()) if status.isdigit()}
     return present(operationId=entry["id"], summary=entry.get("summary", method.help),
                    description=entry.get("description",
                                          route.smaller_store and "See docs/reference/smaller-stores.md."),
@@ -146,4 +177,5 @@ def description(methods: list[Row]) -> str:
         "responses": {name: message("responses", short) for name, short in SOURCE["responses"].items()
                       if not name.islower()},
         "schemas": {name: schema(short) for name, short in SOURCE["schemas"].items() if not name.islower()}}
+    add_maps(components["schemas"], [paths, components])
     return layout(SOURCE["document"] | {"paths": paths, "components": components}) + "\n"
