@@ -10,7 +10,7 @@
 
 #include "base/bytes.hpp"
 
-/// Files of lines "name hex": bytes that must stay as they are.
+/// Files of lines "name hex" or "name text": bytes that must stay as they are.
 namespace starling::golden {
 
 inline std::string hex(BytesView bytes) {
@@ -32,7 +32,7 @@ inline Lines load(const std::string& file) {
   const char* folder = std::getenv("GOLDEN");
   std::ifstream in(std::string(folder ? folder : "tests/golden") + "/" + file);
   Lines lines;
-  for (std::string name, bytes; in >> name >> bytes;) lines[name] = bytes;
+  for (std::string name, bytes; std::getline(in >> name >> std::ws, bytes);) lines[name] = bytes;
   REQUIRE(!lines.empty());
   return lines;
 }
