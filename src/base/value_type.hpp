@@ -8,7 +8,7 @@
 
 namespace starling {
 
-/// The type of an atomic key's value. The numbers are stored and sent. redis/collection.hpp has the encodings.
+/// The type of an atomic key's value. The numbers are stored and sent. redis/encoding/collection.hpp has the encodings.
 enum class ValueType : std::uint8_t { string = 0, hash = 1, set = 2, zset = 3, list = 4 };
 
 /// As Redis's TYPE reports them.

@@ -59,7 +59,7 @@ struct View {
   bool admitted{true};  ///< this node may vote: the ring has its incarnation
   bool reincarnated{};  ///< it has lost state at some time
   flow::Control* flow{};  ///< null: nothing is limited
-  const std::map<PartitionId, Epoch>* gained{};  ///< see node::Exclusions::gained()
+  const std::map<PartitionId, Epoch>* gained{};  ///< see admin::ExclusionReplica::gained()
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

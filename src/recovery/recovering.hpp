@@ -48,7 +48,7 @@ class Recovering {
   void review(const std::function<std::size_t(PartitionId)>& caught_up, const ring::Ring& ring, port::Tickets& tickets,
               port::Outbox& out);
 
-  /// Sets the partitions that are fenced or await a resync (node/exclusions.hpp). They count as recovering too.
+  /// Sets the partitions that are fenced or await a resync (admin::Exclusions). They count as recovering too.
   void set_stale(std::set<PartitionId> stale, port::Tickets& tickets, port::Outbox& out);
   const std::set<PartitionId>& stale() const { return stale_; }
 

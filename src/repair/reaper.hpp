@@ -11,7 +11,7 @@
 namespace starling::repair {
 
 /// Lets deletes vanish by proof: a tombstone goes when every other replica of its partition is known
-/// to have received it, or is excluded (node/exclusions.hpp). Storage removes those that all of
+/// to have received it, or is excluded (admin/exclusion/exclusions.hpp). Storage removes those that all of
 /// the watermarks cover; this decides when it is worth asking.
 ///
 /// A retry record (causal/retry_record.hpp) must also outlast the attempts on members that are no replicas: a frozen

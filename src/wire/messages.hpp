@@ -290,7 +290,7 @@ struct PushPull {
   std::vector<MemberUpdate> members;
   friend bool operator==(const PushPull&, const PushPull&) = default;
 };
-/// When a token was last used (node/token_uses.hpp).
+/// When a token was last used (admin/policy/token_uses.hpp).
 struct TokenUse {
   std::uint64_t token{};  ///< the start of its hash
   std::uint64_t unix_ms{};
@@ -311,7 +311,7 @@ struct Reach {
   std::vector<TokenUse> token_uses{};  ///< only in the reply to a survey
   friend bool operator==(const Reach&, const Reach&) = default;
 };
-/// The sender's recent commit latency (node/slow_disks.hpp).
+/// The sender's recent commit latency (health/observe/slow_disks.hpp).
 struct CommitLatency {
   Duration mean{};
   bool slow{};  ///< other replicas should coordinate writes
@@ -319,14 +319,14 @@ struct CommitLatency {
   friend bool operator==(const CommitLatency&, const CommitLatency&) = default;
 };
 
-/// The last complete backup that the sender knows of (node/last_backup.hpp). The greater report is the newer one.
+/// The last complete backup that the sender knows of (health/observe/last_backup.hpp). The greater report is the newer one.
 struct BackupReport {
   std::uint64_t serial{};  ///< grows with each backup; 0: there was none
   std::uint64_t begun_ms{};
   friend auto operator<=>(const BackupReport&, const BackupReport&) = default;
 };
 
-/// Asks for the receiver's wall clock (node/cluster_clock.hpp). The fields mean something only to the sender.
+/// Asks for the receiver's wall clock (expiry/cluster_clock.hpp). The fields mean something only to the sender.
 struct ClockProbe {
   std::uint64_t boot_nonce{};
   Duration sent{};
@@ -336,7 +336,7 @@ struct ClockProbe {
 struct ClockReply {
   ClockProbe probe;
   std::uint64_t unix_ms{};
-  Epoch voted{};  ///< the sender has accepted no later ring; 0 if it cannot tell (node/policy_age.hpp)
+  Epoch voted{};  ///< the sender has accepted no later ring; 0 if it cannot tell (admin/policy/policy_age.hpp)
   friend bool operator==(const ClockReply&, const ClockReply&) = default;
 };
 

@@ -132,7 +132,7 @@ struct BarrierPassed {
   friend bool operator==(const BarrierPassed&, const BarrierPassed&) = default;
 };
 
-/// Asks a replica for its digests of keys that have expired at the sender (node/expiry_batch.hpp).
+/// Asks a replica for its digests of keys that have expired at the sender (expiry/batch.hpp).
 struct ExpiryCheck {
   RequestId request;
   Epoch epoch;            ///< of the sender's ring

@@ -189,7 +189,7 @@ class Manual(harness.SystemTest):
         self.follow(self.lone_node(), examples("docs/operate/sizing.md"))
 
     def test_every_exit_code_of_kvcli_is_listed(self) -> None:
-        declared = re.findall(r"(?m)^  \w+ = (\d+),", (SOURCE / "tools/kvcli/exit_code.hpp").read_text())
+        declared = re.findall(r"(?m)^  \w+ = (\d+),", (SOURCE / "tools/kvcli/output/exit_code.hpp").read_text())
         self.assertTrue(declared)
         self.assertEqual(re.findall(r"(?m)^\| (\d+) \|", (SOURCE / "docs/reference/kvcli.md").read_text()), declared)
 

@@ -11,8 +11,8 @@
 #include "gateway/state/active_uploads.hpp"
 #include "gateway/state/budget.hpp"
 #include "gateway/state/user_limits.hpp"
+#include "ring/features.hpp"
 #include "wire/usage.hpp"
-#include "wire/version.hpp"
 
 namespace starling::gateway {
 
@@ -27,7 +27,7 @@ struct Gateway {
   std::function<Instant()> now = [] { return Instant{}; };
   /// Draws upload ids, which must be unguessable: a node uses the system's generator.
   std::function<std::uint64_t()> random = [n = std::uint64_t{}]() mutable { return ++n; };
-  /// Returns the name of a member that does not speak this peer protocol version; empty if all do.
+  /// Returns the name of a member that lacks the feature; empty if all have it.
   std::function<std::string(const ring::PeerFeature&)> older_member = [](const ring::PeerFeature&) {
     return std::string();
   };
