@@ -148,8 +148,8 @@ void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step&
   advance(*instance, step);
 }
 
-/// Chooses between a read, a reused ballot and a new one. The own row may be stale, so no job that reads or writes is
-/// answered from it alone: each of the three still needs a majority.
+/// Chooses between a read, a reused ballot and a new one. The own row may be stale, so no job that reads or writes
+/// succeeds on it alone: each of the three still needs a majority.
 void Proposer::on_own_row(Instance& instance, Step& step) {
   ensure(instance.round.is_read(), "a round that has a ballot keeps it");
   Round& round = instance.round;
@@ -178,7 +178,7 @@ bool Proposer::may_reuse(const Instance& instance, const Register& state, const 
   if (state.ballot.epoch != round.ballot.epoch || !round.promises.is_proposed_by(round.tally.bit(step.self)))
     return false;
   // `state` is the ballot's last proposal, or the chain would fork. Each proposal is stored here first, so that holds
-  // unless rows were lost or the node has restarted. A restart raises the acceptor's floor above the ballot.
+  // unless rows were lost or the node has restarted. Both put `reusable_from_` above the ballot.
   if (state.ballot.round < reusable_from_ || !acceptor_.may_accept(instance.key.token, state.ballot.round, true))
     return false;
   // Only a prepare finds the other replicas' retired receipts.
@@ -229,7 +229,7 @@ void Proposer::on_promised(Instance& instance, Step& step) {
   // and none of their votes is higher, so by P2b it descends from every chosen state that those votes could show.
   auto state = round.promises.top();
   if (!state) return give_up(instance, state.error(), step);
-  // Any next round outranks `state`. That of a sweep also exceeds the key's version, see propose().
+  // Any next round exceeds that of `state`. That of a sweep also exceeds the key's version, see propose().
   ceiling_.observe(std::max(state->ballot.round, round.sweep ? state->version : 0), step);
   if (only_prepares(instance.batch)) return keep_promises(instance, state->ballot, step);
 
@@ -298,7 +298,7 @@ void Proposer::propose(Instance& instance, Register& state, Step& step) {
   Round& round = instance.round;
   ensure(round.reused ? round.ballot == state.ballot : round.tally.won() && outranks(round.ballot, state.ballot),
          "a proposal follows the promises of a majority, or its own predecessor");
-  // Where the paper proposes `state` itself, CASPaxos proposes a function of it. Results wait for on_chosen().
+  // Where the paper proposes `state` itself, CASPaxos proposes a function of it. Successes wait for on_chosen().
   run_batch(state, round.ballot, instance.batch, context_of(instance, step), clock_.is_steady());
   requeue_deferred(instance.batch, instance.queue);
   reject(instance.batch, {}, step, [](const Job& job) { return !job.result; });

@@ -220,7 +220,8 @@ bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
   });
 }
 
-/// Timeouts serve only progress: none of them takes the place of a majority's votes.
+/// No timeout takes the place of a majority's votes. Only the end of the wait for all replicas after a crash trades
+/// safety for progress (advance()).
 void Proposer::poll(Step& step) {
   const Instant now = step.view.now;
   const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};

@@ -40,6 +40,15 @@ TEST_CASE_FIXTURE(PaxosWorld, "a restarted replica costs one more prepare, and t
   CHECK(writes == 3);
 }
 
+TEST_CASE_FIXTURE(PaxosWorld, "a restarted proposer does not reuse a ballot whose round equals its ceiling") {
+  ask(a, put("x"));
+  const std::uint64_t round = top_of(row(a)).value().ballot.round;
+  REQUIRE(execute(a, storage::SaveRecord{Ceiling::record_name, "\1" + encode_varint(round)}));
+  restart(a);
+  CHECK(ask(a, put("y")).value().applied);
+  CHECK(top_of(row(a)).value().ballot.round > round);
+}
+
 TEST_CASE_FIXTURE(PaxosWorld, "reads and failed comparisons write nothing") {
   SUBCASE("after a restart, with a replica down") {
     ask(a, put("x"));
