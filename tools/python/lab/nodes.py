@@ -105,9 +105,9 @@ def wait_until(condition, words, why=list, every=0.1, patience=PATIENCE):
     raise AssertionError(f"in vain, for {patience:.0f} s: {words}. " + "; ".join(why()[:5]))
 
 
-def convert_to_sqlite(data: pathlib.Path) -> None:
+def convert_to_sqlite(data: pathlib.Path, kvnode: str = KVNODE) -> None:
     """Converts a data directory that no node has open."""
-    subprocess.run([KVNODE, "--node.data_dir", data, "--convert-storage", "sqlite"], check=True,
+    subprocess.run([kvnode, "--node.data_dir", data, "--convert-storage", "sqlite"], check=True,
                    stdout=subprocess.DEVNULL)
 
 
@@ -146,7 +146,7 @@ class Node:
         copy = self.directory / "copy"
         shutil.rmtree(copy, ignore_errors=True)
         shutil.copytree(self.data, copy)
-        convert_to_sqlite(copy)
+        convert_to_sqlite(copy, self.program)
         return copy / "starling.db"
 
     def query(self, words):

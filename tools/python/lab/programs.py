@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
+IS_INSTALLED = not (SOURCE / "tools/kvchaos").exists()
 
 
 def program(name: str) -> str:
@@ -17,7 +18,8 @@ def program(name: str) -> str:
     named = os.environ.get(name.upper())
     built = SOURCE / os.environ.get("BUILD", "build") / "tools" / name
     beside = pathlib.Path(sys.argv[0]).parent / name
-    found = named or next((str(path) for path in (built, beside) if path.is_file()), None) or shutil.which(name)
+    places = [beside] if IS_INSTALLED and not os.path.isabs(os.environ.get("BUILD", "")) else [built, beside]
+    found = named or next((str(path) for path in places if path.is_file()), None) or shutil.which(name)
     if not found:
         sys.exit(f"There is no {name} to run: install it, or say where it is with {name.upper()}=PATH.")
     return found
