@@ -92,7 +92,7 @@ struct Notice {
   NoticeKind kind{};
   Severity severity{Severity::count};    ///< count: no log line, only the counter
   NodeId about;                          ///< zero: about ourselves
-  std::string detail;                    ///< a sentence (runtime/sentences.cpp completes it), or empty
+  std::string detail;                    ///< a sentence (runtime/log/sentences.cpp completes it), or empty
   std::optional<PartitionId> partition;  ///< that it is about
   std::uint64_t times{1};                ///< it happened
 };

@@ -319,7 +319,7 @@ struct CommitLatency {
   friend bool operator==(const CommitLatency&, const CommitLatency&) = default;
 };
 
-/// The last complete backup that the sender knows of (health/observe/last_backup.hpp). The greater report is the newer one.
+/// The last complete backup that the sender knows of (health::LastBackup). The greater report is the newer one.
 struct BackupReport {
   std::uint64_t serial{};  ///< grows with each backup; 0: there was none
   std::uint64_t begun_ms{};

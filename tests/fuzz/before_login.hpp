@@ -17,7 +17,7 @@ void talk_before_login(BytesView stream, std::size_t piece_bytes, bool has_probe
   gateway::Gateway shared;
   shared.access.set_mode(gateway::SecurityMode::secured);
   shared.access.set_key_tokens({TokenHash{1}});
-  shared.access.set_policy({true, Secret{2}, {{"admin", TokenHash{3}, TokenHash{}, {.admin = true}}}});
+  shared.access.set_policy({ring::Upgrade::to_0_4, Secret{2}, {{"admin", TokenHash{3}, TokenHash{}, {.admin = true}}}});
   Session session(shared);
   session.set_remote({.tls = true});
   std::vector<gateway::Asked> asked;

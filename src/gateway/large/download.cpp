@@ -45,7 +45,8 @@ class Download final : public Task::State {
            "the value was replaced or deleted while it was read, and its bytes are gone: read the key again"});
     task_.get(Purpose::chunk, key_of_chunk(left_.value.upload, number), levels[misses],
               [this, number, misses](port::GetReply&& read) {
-                read.values.empty() ? fetch(number, misses + 1) : on_chunk(number, read.values);
+                if (read.values.empty()) return fetch(number, misses + 1);
+                on_chunk(number, read.values);
               });
   }
 

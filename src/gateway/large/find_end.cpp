@@ -56,9 +56,11 @@ class Walk final : public Task::State {
     if (visit_) visit_(value);
     const std::uint64_t at = std::exchange(token_.bytes, token_.bytes + value.size());
     if (!writes_again) return step();
-    task_.send(
-        Purpose::chunk, chunk_write(task_, token_, at / size_, std::move(value)),
-        [this, at](port::ClientReply&& reply) { std::holds_alternative<port::PutReply>(reply) ? step() : end(at); });
+    task_.send(Purpose::chunk, chunk_write(task_, token_, at / size_, std::move(value)),
+               [this, at](port::ClientReply&& reply) {
+                 if (std::holds_alternative<port::PutReply>(reply)) return step();
+                 end(at);
+               });
   }
 
   void end(std::uint64_t at) {

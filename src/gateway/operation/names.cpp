@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "protocol/results/policy.hpp"
 #include "protocol/table.hpp"
 
 namespace starling::gateway {
@@ -13,7 +14,7 @@ std::string quoted(BytesView bytes) {
   return text + (bytes.size() > length_max ? "...'" : "'");
 }
 
-std::string_view conflicts_name(bool replace) { return replace ? "latest" : "siblings"; }
+std::string_view conflicts_name(bool replace) { return protocol::results::Conflicts::words[replace ? 1 : 0]; }
 
 std::string_view compression_name(bool compress) { return protocol::compression.choices[compress ? 0 : 1]; }
 

@@ -50,7 +50,8 @@ class Server {
 
   explicit Server(Gateway& of, Settings with = {}) : gateway(of), settings(with) {}
 
-  /// Counts and logs a command's reply if it is a refusal (redis/encoding/refusals.hpp), because some libraries hide it.
+  /// Counts and logs a command's reply if it is a refusal (redis/encoding/refusals.hpp), because some libraries hide
+  /// it.
   void inspect_reply(BytesView command, BytesView reply);
   void note_deep_pipeline() { deep_pipeline_at_ = gateway.now(); }
   /// Takes the node's figures, and adds what `status` should say about the last minutes. Call it a few times per

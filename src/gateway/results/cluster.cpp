@@ -3,15 +3,23 @@
 #include <algorithm>
 #include <map>
 #include <span>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "gateway/operation/names.hpp"
 #include "gateway/results/packer.hpp"
 #include "protocol/results/status.hpp"
+#include "wire/fields.hpp"
 
 namespace starling::gateway {
 namespace {
+
+// An enumerator that peers can send needs a word.
+static_assert(protocol::results::MemberState::words.size() ==
+              std::to_underlying(wire::last_of<wire::MemberState>()) + 1);
+static_assert(protocol::results::SecurityMode::words.size() ==
+              std::to_underlying(wire::last_of<wire::Security::Mode>()) + 1);
 
 struct HelloView {
   const port::InfoReply& info;

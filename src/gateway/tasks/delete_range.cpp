@@ -50,7 +50,8 @@ class RangeDelete final : public Task::State {
       delete_item(page_.items[next_++]);
     if (running_ > 0) return;
     if (error_) return report_failure();
-    !page_.cursor.empty() && may_continue() ? read_page() : finish();
+    if (!page_.cursor.empty() && may_continue()) return read_page();
+    finish();
   }
 
   /// A caller who has lost the grant or reached a limit learns that from the next request.

@@ -7,6 +7,7 @@
 #include "base/planted.hpp"
 #include "health/judge/settings.hpp"
 #include "membership/node_names.hpp"
+#include "topology/intent.hpp"
 
 namespace starling::health {
 

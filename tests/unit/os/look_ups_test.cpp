@@ -8,9 +8,9 @@
 
 #include "support/names.hpp"
 
-namespace starling::names_tests {
+namespace starling::os_tests {
 
-using namespace names;
+using namespace os;
 
 namespace {
 
@@ -64,4 +64,4 @@ TEST_CASE("a silent name server keeps neither other names waiting nor the end of
   CHECK(std::chrono::steady_clock::now() - begun < starling::test::name_server_patience / 2);
 }
 
-}  // namespace starling::names_tests
+}  // namespace starling::os_tests

@@ -81,8 +81,7 @@ TEST_CASE("a line may be longer than what is read at once") {
 }
 
 TEST_CASE("a file that is not there, and a directory, are told") {
-  CHECK(os::LineReader::open("/nowhere/at/all").error() ==
-        "/nowhere/at/all cannot be read: No such file or directory");
+  CHECK(os::LineReader::open("/nowhere/at/all").error() == "/nowhere/at/all cannot be read: No such file or directory");
   CHECK(os::LineReader::open("/").error() == "/ is a directory");
 }
 
