@@ -3,17 +3,66 @@
     chart_test.py [CLASS[.TEST]]...
 """
 
+import json
 import os
 import pathlib
 import subprocess
 import sys
+import unittest
 
 import harness
 from lab.programs import SOURCE, execute, succeeds, version
 from chart_values import Rendering  # noqa: F401
 from containers import network, story
-from containers.container import Image
+from containers.container import IMAGE, Container, Image, volume
 from containers.control_plane import self_signed
+
+
+def released_image(root: pathlib.Path) -> Image:
+    """Returns the image of 0.5.0, and unpacks that release's configs/ into `root`."""
+    found = subprocess.run([sys.executable, SOURCE / "tests/released/programs.py"], stdout=subprocess.PIPE,
+                           text=True, env={**os.environ, "RELEASE": "795c022"})
+    if found.returncode == 77:
+        raise unittest.SkipTest(found.stdout)
+    found.check_returncode()
+    programs = pathlib.Path(found.stdout.strip())
+    # The archive is `git archive 795c022 configs/helm configs/container`, which a shallow clone cannot make.
+    execute("tar", "-xf", SOURCE / "tests/system/containers/configs-0.5.0.tar.xz", "-C", root)
+    return Image(root / "configs/container", programs / "kvnode", programs / "kvcli")
+
+
+class ReleasedScripts(story.ChartTest):
+    """The jobs of the 0.5.0 chart run these scripts from the new image, before and after the nodes have it."""
+
+    def assemble_and_shrink(self, image: Image) -> None:
+        names = [f"db-{i}" for i in range(4)]
+        hosts = {name: network.Host(self.root) for name in (*names, "job")}
+        for host in hosts.values():
+            host.resolve([(f"{node}.peers {node}", hosts[node].address) for node in names])
+        for name in names:
+            settings = {"KVNODE_NODE_NAME": name, "KVNODE_LISTEN_INSECURE": "true", "KVNODE_CLUSTER_INIT": "false",
+                        "KVNODE_CLUSTER_PARTITIONS": "16"}
+            mounts = {image["VOLUME"]: volume(self.root / name)}
+            self.addCleanup(Container(hosts[name], name, settings, mounts, image.command(), image).stop, crash=True)
+        job = Container(hosts["job"], "job", {"STARLING_NODE": "db-0:4701"}, {"/tmp": volume(self.root / "tmp")},
+                        ["sleep", "infinity"])
+        self.addCleanup(job.stop, crash=True)
+
+        job.run("starling-assemble", *names)
+        job.run("kvcli", "cluster", "status", "--wait")
+        self.assertRaisesRegex(AssertionError, "each key has 3 replicas",
+                               job.run, "starling-shrink", "db", "2", "peers")
+        job.run("starling-shrink", "db", "3", "peers")
+        members = json.loads(job.run("kvcli", "-f", "json", "ring"))["members"]
+        self.assertCountEqual([member["name"] for member in members if member["in_ring"]], names[:3])
+        hosts["job"].break_lookups()
+        self.assertRaisesRegex(AssertionError, "cluster's DNS", job.run, "starling-shrink", "db", "1", "peers")
+
+    def test_nodes_of_0_5_0(self) -> None:
+        self.assemble_and_shrink(released_image(self.root))
+
+    def test_nodes_of_this_release(self) -> None:
+        self.assemble_and_shrink(IMAGE)
 
 
 class Changes(story.Story):
@@ -77,16 +126,7 @@ class Changes(story.Story):
         self.release.wait_until_gone()
 
     def test_the_release_0_5_0_upgrades_in_place(self) -> None:
-        found = subprocess.run([sys.executable, SOURCE / "tests/released/programs.py"], stdout=subprocess.PIPE,
-                               text=True, env={**os.environ, "RELEASE": "795c022"})
-        if found.returncode == 77:
-            self.skipTest(found.stdout)
-        found.check_returncode()
-        programs = pathlib.Path(found.stdout.strip())
-        # The archive is `git archive 795c022 configs/helm configs/container`, which a shallow clone cannot make.
-        execute("tar", "-xf", SOURCE / "tests/system/containers/configs-0.5.0.tar.xz", "-C", self.root)
-        self.namespace.images["starling:0.5.0"] = Image(self.root / "configs/container", programs / "kvnode",
-                                                        programs / "kvcli")
+        self.namespace.images["starling:0.5.0"] = released_image(self.root)
         self.namespace.add_claim("backups")
         self.install("abc", chart=self.root / "configs/helm/starling", zones={"enabled": True},
                      backup={"claim": "backups"}, settings={"handoff": {"max_hints": 12345}})
