@@ -1,5 +1,7 @@
 # A secured cluster of three on one machine. See docs/operate/containers.md.
-name: starling
+
+# Compose finds the containers and volumes by this name, which 0.5.0 took from the directory. Another hides the data.
+name: container
 
 x-image: &image
   image: ${STARLING_IMAGE:-starling:0.6.0}

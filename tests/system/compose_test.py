@@ -76,8 +76,13 @@ class Compose(harness.SystemTest):
         node.run("curl", "-f", "http://127.0.0.1:8080/readyz")
         self.assertEqual(node.stop(), 0)
 
-    def test_the_project_has_a_name_and_builds_the_image(self) -> None:
-        self.assertEqual(COMPOSE["name"], "starling")
+    def test_the_containers_and_volumes_keep_the_names_of_0_5_0(self) -> None:
+        self.assertEqual(COMPOSE["name"], "container")  # 0.5.0 had no name, so Compose took the directory's
+        self.assertCountEqual(SERVICES, ["key", "db-1", "db-2", "db-3", "assemble"])
+        # A volume with a name of its own would ignore `-p`, and be shared by all projects.
+        self.assertEqual(COMPOSE["volumes"], {"key": {}, "db-1": {}, "db-2": {}, "db-3": {}})
+
+    def test_the_project_builds_the_image(self) -> None:
         build, = (service["build"] for service in SERVICES.values() if "build" in service)
         self.assertTrue((CONFIGS / build["context"] / build["dockerfile"]).samefile(CONFIGS / "Containerfile"))
 
