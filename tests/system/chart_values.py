@@ -79,6 +79,11 @@ class Rendering(ChartTest):
             self.assertIn(f"StatefulSet/{name}", objects)
             self.assertEqual([other for other in objects if f"/{name}" not in other], [])
 
+    def test_the_selector_does_not_depend_on_the_name(self) -> None:
+        """Otherwise the check misses renamed nodes, and an upgrade leaves the Services without pods."""
+        plain, renamed = self.accepted(), self.accepted(nameOverride="kv", fullnameOverride="db")
+        self.assertEqual(renamed["Service/db"]["spec"]["selector"], plain["Service/db"]["spec"]["selector"])
+
     def test_labels_and_annotations(self) -> None:
         values = {scope + kind: {scope: kind} for scope in ("common", "pod", "job")
                   for kind in ("Labels", "Annotations")}

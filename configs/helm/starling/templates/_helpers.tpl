@@ -42,7 +42,7 @@ Domain resolves to all nodes, and each has a name below it. App tells two aliase
 {{- $name := include "starling.name" . }}
 {{- $_ := set . "Name" $name }}
 {{- $_ = set . "Domain" (print $name "-peers." .Release.Namespace ".svc." .Values.clusterDomain) }}
-{{- $_ = set . "App" (.Values.nameOverride | default (eq $name .Release.Name | ternary "starling" .Chart.Name)) }}
+{{- $_ = set . "App" (eq $name .Release.Name | ternary "starling" .Chart.Name) }}
 {{- $_ = set . "Account" ((.Values.serviceAccount).name | default $name) }}
 {{- end }}
 
