@@ -125,6 +125,30 @@ class Changes(story.Story):
         self.kubectl("delete", "--filename=-", "--wait=false", stdin=self.release.template(nodes=4))
         self.release.wait_until_gone()
 
+    def test_kustomize_changes_the_names_the_namespace_and_the_image(self) -> None:
+        name = self.release.name = "db-db-eu"
+        self.release.reconciler = "db-db-reconciler-eu"
+        changes = {"namePrefix": "db-", "nameSuffix": "-eu"}
+        values = {"zones": {"enabled": True}, "backup": {"claim": "backups"}}
+        self.namespace.images["mirror:new"] = IMAGE
+        self.namespace.add_machines("abc")
+        self.namespace.add_claim("backups")
+        self.release.kustomize(changes, nodes=1, **values)
+        self.expect_members(1)
+        self.kvcli("put", "greeting", "hello")
+        first = self.pod(f"{name}-0")
+
+        changes["images"] = [{"name": "starling", "newName": "mirror", "newTag": "new"}]
+        self.release.kustomize(changes, nodes=3, **values)
+        harness.wait_until(lambda: first.has_ended, "the first pod is replaced")
+        self.expect_members(3)
+        self.assertEqual({pod.main["image"] for pod in self.namespace.pods().values()}, {"mirror:new"})
+        self.assertEqual(self.kvcli("get", "greeting").strip(), "hello")
+        self.assertEqual(self.kubectl("get", "jobs", "--output=name"), "")
+        self.release.run_backup_job()
+        (self.root / "ca.pem").write_text(self.kvcli("security", "ca"))
+        self.https(f"{name}-0", "readyz", "--cacert", self.root / "ca.pem")
+
     def test_the_release_0_5_0_upgrades_in_place(self) -> None:
         self.namespace.images["starling:0.5.0"] = released_image(self.root)
         self.namespace.add_claim("backups")
@@ -176,7 +200,7 @@ class Mistakes(story.Story):
         with self.load():
             cluster = self.ring()["cluster_id"]
         self.kubectl("scale", "statefulset/db", "--replicas=0")
-        harness.wait_until(lambda: not self.release.nodes(), "all nodes have stopped")
+        self.release.wait_until_gone()
         self.assertRaisesRegex(AssertionError, "pre-upgrade", self.release.upgrade, "--force-conflicts", nodes=3)
         self.kubectl("delete", "job/db-prepare")
         self.release.uninstall()
@@ -258,11 +282,6 @@ class Placement(story.Story):
         self.assertNotEqual(self.pod("db-3").spec["nodeName"], machine)
         self.assertCountEqual(self.members("zone"), "aabc")
         self.https("db-3", "readyz", "--cacert", self.root / "ca.pem")  # although its address is new
-
-    def https(self, pod: str, path: str, *flags: object) -> str:
-        """Sends a request for the Service's name to a pod."""
-        return execute("curl", "-fsS", "--noproxy", "*", "--connect-to", f"::{self.pod(pod).host.endpoint(4703)}",
-                       *flags, f"https://db:4703/{path}")
 
     def test_own_certificates(self) -> None:
         server, server_key, client, client_key = (self.root / f for f in ("tls.crt", "tls.key", "ca.crt", "ca.key"))

@@ -98,7 +98,7 @@ jobResources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 1Gi}
 
-# The account of the nodes and the reconciler. The chart binds its roles to it, also if it does not create it.
+# The account of all pods but the check. The chart binds its roles to it, also if it does not create it.
 serviceAccount:
   create: true
   # Defaults to the name of the other objects.

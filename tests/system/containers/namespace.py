@@ -60,8 +60,8 @@ class Namespace:
     def kubectl(self, *words: object, stdin: str = "") -> str:
         return self.api.run("kubectl", *words, f"--namespace={self.name}", stdin=stdin)
 
-    def helm(self, *words: object, stdin: str = "") -> str:
-        return self.api.run("helm", *words, f"--namespace={self.name}", stdin=stdin)
+    def helm(self, command: str, *words: object, stdin: str = "") -> str:
+        return self.api.run("helm", command, f"--namespace={self.name}", *words, stdin=stdin)
 
     def pods(self) -> dict[str, Pod]:
         """Returns the pods that have not ended, by name."""

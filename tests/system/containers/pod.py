@@ -111,7 +111,9 @@ class Pod:
 
     def _launch(self, spec: Manifest) -> Container:
         environment = self.namespace.api_variables(self)
-        fields = {"metadata.name": self.name, "spec.nodeName": self.spec["nodeName"], "status.podIP": self.host.address}
+        fields = {"metadata.name": self.name, "metadata.namespace": self.namespace.name,
+                  "spec.nodeName": self.spec["nodeName"], "spec.serviceAccountName": self.spec["serviceAccountName"],
+                  "status.podIP": self.host.address}
 
         def expand(text: str) -> str:
             return re.sub(r"\$\$|\$\((\w+)\)", lambda it: environment.get(it[1], it[0]) if it[1] else "$", text)

@@ -19,12 +19,13 @@ REQUIRED = {"image": {"repository": "starling"}}
 class Release:
     def __init__(self, namespace: Namespace) -> None:
         self.namespace = namespace
+        self.name, self.reconciler = "db", "db-reconciler"  # the StatefulSets
 
     def _helm(self, command: str, *flags: str, chart: pathlib.Path = CHART, **values: object) -> str:
         return self.namespace.helm(command, "db", chart, "--values=-", *flags, stdin=json.dumps(REQUIRED | values))
 
-    def template(self, **values: object) -> str:
-        return self._helm("template", "--kube-version=1.34.0", **values)
+    def template(self, *flags: str, **values: object) -> str:
+        return self._helm("template", "--kube-version=1.34.0", *flags, **values)
 
     def render(self, **values: object) -> list[Manifest]:
         return [manifest for manifest in yaml.load_all(self.template(**values), yaml.CSafeLoader) if manifest]
@@ -48,8 +49,16 @@ class Release:
         """Acts like `helm template | kubectl apply`, which treats hooks as plain objects and waits for nothing."""
         self.apply(self.render(**values), *(["--prune", "--selector=app.kubernetes.io/instance=db"] if prune else []))
 
+    def kustomize(self, changes: Manifest, **values: object) -> None:
+        """Renders the chart for another namespace, and applies it to this one through a kustomization."""
+        root = self.namespace.root
+        (root / "chart.yaml").write_text(self.template("--namespace=elsewhere", **values))
+        (root / "kustomization.yaml").write_text(json.dumps({
+            "resources": ["chart.yaml"], "namespace": self.namespace.name, **changes}))
+        self.namespace.kubectl("apply", "--kustomize", root)
+
     def nodes(self) -> dict[str, Pod]:
-        return {name: pod for name, pod in self.namespace.pods().items() if name.removeprefix("db-").isdigit()}
+        return {name: pod for name, pod in self.namespace.pods().items() if pod.main["name"] == "node"}
 
     def wait_until_ready(self, nodes: int) -> None:
         """Waits until exactly that many nodes and the reconciler run, and all of them are ready."""
@@ -58,7 +67,7 @@ class Release:
             pods = self.namespace.pods().values()
             return {pod.name: pod.ready and not pod.deleted.is_set() for pod in pods if not pod.is_job}
 
-        wanted = {f"db-{suffix}": True for suffix in (*range(nodes), "reconciler-0")}
+        wanted = {f"{self.name}-{i}": True for i in range(nodes)} | {f"{self.reconciler}-0": True}
         harness.wait_until(lambda: readiness() == wanted, lambda: f"{nodes} nodes are ready: {readiness()}",
                            patience=2 * harness.PATIENCE)
 
@@ -68,7 +77,8 @@ class Release:
     def run_backup_job(self, *arguments: str) -> None:
         """Runs the CronJob's job, which must succeed. `arguments` replace its command, as the guide's restore does."""
         name = f"manual-{len(self.namespace.history)}"
-        job = json.loads(self.namespace.kubectl("create", "job", name, "--from=cronjob/db-backup", "--dry-run=client",
+        schedule, = self.namespace.kubectl("get", "cronjobs", "--output=name").split()
+        job = json.loads(self.namespace.kubectl("create", "job", name, f"--from={schedule}", "--dry-run=client",
                                                 "--output=json"))
         if arguments:
             job["spec"]["template"]["spec"]["containers"][0]["args"] = arguments

@@ -68,7 +68,12 @@ class Story(ChartTest):
         return self.namespace.pods()[name]
 
     def kvcli(self, *words: str) -> str:
-        return self.pod("db-0").container.run("kvcli", "--timeout=30s", *words)
+        return self.pod(f"{self.release.name}-0").container.run("kvcli", "--timeout=30s", *words)
+
+    def https(self, pod: str, path: str, *flags: object) -> str:
+        """Sends a request for the Service's name to a pod."""
+        return execute("curl", "-fsS", "--noproxy", "*", "--connect-to", f"::{self.pod(pod).host.endpoint(4703)}",
+                       *flags, f"https://{self.release.name}:4703/{path}")
 
     def ring(self) -> control_plane.Manifest:
         return json.loads(self.kvcli("-f", "json", "ring"))
@@ -82,7 +87,7 @@ class Story(ChartTest):
 
     def expect_members(self, nodes: int) -> None:
         self.release.wait_until_ready(nodes)
-        self.assertEqual(self.members(), [f"db-{i}" for i in range(nodes)])
+        self.assertEqual(self.members(), [f"{self.release.name}-{i}" for i in range(nodes)])
 
     @contextlib.contextmanager
     def load(self) -> Iterator[None]:

@@ -35,13 +35,12 @@ unless it already has nodes or volumes of that name, as 0.5.0 created them.
 {{- end }}
 
 {{/*
-Adds Name, Domain, App and Account to the context, so that a file repeats no lookup.
-Domain resolves to all nodes, and each has a name below it. App tells two aliases of the chart apart.
+Adds Name, App and Account to the context, so that a file repeats no lookup.
+App tells two aliases of the chart apart.
 */}}
 {{- define "starling.names" -}}
 {{- $name := include "starling.name" . }}
 {{- $_ := set . "Name" $name }}
-{{- $_ = set . "Domain" (print $name "-peers." .Release.Namespace ".svc." .Values.clusterDomain) }}
 {{- $_ = set . "App" (eq $name .Release.Name | ternary "starling" .Chart.Name) }}
 {{- $_ = set . "Account" ((.Values.serviceAccount).name | default $name) }}
 {{- end }}
@@ -70,7 +69,10 @@ affinity: {nodeAffinity: {{ toJson . }}}
 {{ include "starling.pod" . }}
 {{- end }}
 
-{{/* The fields of every pod. Ends with its volumes, so that the caller can add more. */}}
+{{/*
+The fields of every pod. Ends with its volumes, so that the caller can add more.
+There is no /tmp, because an emptyDir volume makes `kubectl drain` refuse.
+*/}}
 {{- define "starling.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -152,24 +154,24 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{/* The variables of every container. There is no /tmp, because an emptyDir volume makes `kubectl drain` refuse. */}}
+{{/* The variables of every container. The domain resolves to all nodes, and each has a name below it. */}}
 {{- define "starling.env" -}}
 - {name: STARLING_CLUSTER_KEY, value: /etc/starling/key/cluster.key}
 - {name: STARLING_STATEFULSET, value: {{ quote .Name }}}
-- {name: STARLING_NAMESPACE, value: {{ quote .Release.Namespace }}}
-- {name: STARLING_DOMAIN, value: {{ quote .Domain }}}
+- {name: STARLING_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+- {name: STARLING_DOMAIN, value: "{{ .Name }}-peers.$(STARLING_NAMESPACE).svc.{{ .Values.clusterDomain }}"}
 {{- end }}
 
 {{/* A node's settings as variables. They do not depend on the number of nodes, so scaling restarts no pod. */}}
 {{- define "starling.settings" -}}
-{{- $service := print .Name "." .Release.Namespace -}}
+{{- $service := print .Name ".$(STARLING_NAMESPACE)" -}}
 {{- $hosts := list .Name $service (print $service ".svc") (print $service ".svc." .Values.clusterDomain) -}}
 {{- $fixed := list "node.name" "node.data_dir" "announce.peer" "cluster.seeds" "cluster.init" "cluster.join"
       "cluster.installation" "security.cluster_key" "listen.client" "listen.peer" "listen.http" "listen.redis" -}}
 - name: KVNODE_NODE_NAME
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
-- {name: KVNODE_ANNOUNCE_PEER, value: "$(KVNODE_NODE_NAME).{{ .Domain }}:4702"}
-- {name: KVNODE_CLUSTER_SEEDS, value: "{{ .Domain }}:4702"}
+- {name: KVNODE_ANNOUNCE_PEER, value: "$(KVNODE_NODE_NAME).$(STARLING_DOMAIN):4702"}
+- {name: KVNODE_CLUSTER_SEEDS, value: "$(STARLING_DOMAIN):4702"}
 - {name: KVNODE_SECURITY_CLUSTER_KEY, value: /etc/starling/key/cluster.key}
 {{- if .Values.redis }}
 - {name: KVNODE_LISTEN_REDIS, value: "0.0.0.0:6379"}

@@ -8,6 +8,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ quote .Account }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "node" nil $annotations) | nindent 2 }}
 ---
 {{- end }}
@@ -15,20 +16,23 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ .Name }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "node" nil $keep) | nindent 2 }}
 rules:
-  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Name }}], verbs: [get]}
-  - {apiGroups: [""], resources: [services], resourceNames: [{{ .Name }}-peers], verbs: [get]}
+  {{- /* Kustomize would not rename resourceNames. The scale shows no other StatefulSet's variables. */}}
+  - {apiGroups: [apps], resources: [statefulsets/scale], verbs: [get]}
+  - {apiGroups: [""], resources: [services], verbs: [get]}
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ .Name }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "node" nil $keep) | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Name }}}
 subjects:
-  - {kind: ServiceAccount, name: {{ quote .Account }}, namespace: {{ quote .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ quote .Account }}}
 {{- if .Values.zones.enabled }}
 {{- $role := print "starling:" .Release.Namespace ":" .Name }}
 ---

@@ -4,6 +4,7 @@ apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: {{ .Name }}-backup
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "backup" nil nil) | nindent 2 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
@@ -19,6 +20,7 @@ spec:
           {{- include "starling.metadata" (list . "backup" .Values.jobLabels .Values.jobAnnotations) | nindent 10 }}
         spec:
           restartPolicy: Never
+          serviceAccountName: {{ quote .Account }}
           {{- include "starling.jobPod" . | nindent 10 }}
             - name: backup
               persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}
@@ -36,7 +38,13 @@ spec:
                   exec starling-backup "/backup/$cluster" {{ int .Values.backup.keep }} {{ int .Values.backup.increments }}
               env:
                 {{- include "starling.env" . | nindent 16 }}
-                - {name: STARLING_NODE, value: "{{ .Name }}:4701"}
+                {{- if eq .Account .Name }}
+                # Kustomize renames the account along with the Service, but it changes no variable.
+                - {name: STARLING_SERVICE, valueFrom: {fieldRef: {fieldPath: spec.serviceAccountName}}}
+                {{- else }}
+                - {name: STARLING_SERVICE, value: {{ quote .Name }}}
+                {{- end }}
+                - {name: STARLING_NODE, value: "$(STARLING_SERVICE):4701"}
                 - {name: TMPDIR, value: /backup}
                 {{- with .Values.backup.encryptTo }}
                 - {name: STARLING_ENCRYPT_TO, value: {{ join " " . | quote }}}

@@ -5,6 +5,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ .Name }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "peers" .Values.serviceMonitor.labels nil) | nindent 2 }}
 spec:
   selector:

@@ -2,6 +2,10 @@
 {{- include "starling.names" . }}
 {{- $hook := dict "helm.sh/hook" "pre-upgrade,pre-rollback"
       "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+{{- if .Release.IsInstall }}
+{{- /* Kustomize omits such objects. The check could not see its changes, and they could not be applied to a job. */}}
+{{- $_ := set $hook "config.kubernetes.io/local-config" "true" }}
+{{- end }}
 {{- $early := merge (dict "helm.sh/hook-weight" "-1") $hook }}
 {{- $annotations := merge (dict) $hook (.Values.jobAnnotations | default dict) }}
 {{- $job := include "starling.prepare" . }}
@@ -10,12 +14,14 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ .Name }}-prepare
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "prepare" nil $early) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ .Name }}-prepare
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "prepare" nil $early) | nindent 2 }}
 rules:
   - {apiGroups: [apps], resources: [statefulsets], verbs: [list]}
@@ -26,10 +32,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ .Name }}-prepare
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "prepare" nil $early) | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Name }}-prepare}
 subjects:
-  - {kind: ServiceAccount, name: {{ .Name }}-prepare, namespace: {{ quote .Release.Namespace }}}
+  - {kind: ServiceAccount, name: {{ .Name }}-prepare}
 ---
 # Checks an upgrade, and changes nothing. If it fails, Helm changes no pod.
 apiVersion: batch/v1
@@ -37,6 +44,7 @@ kind: Job
 metadata:
   {{- /* `helm template` renders an installation, and `kubectl apply` cannot change an existing job. */}}
   name: {{ .Name }}-prepare{{ if .Release.IsInstall }}-{{ sha256sum $job | trunc 8 }}{{ end }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "prepare" .Values.jobLabels $annotations) | nindent 2 }}
 spec: {{- $job | nindent 2 }}
 {{- end }}

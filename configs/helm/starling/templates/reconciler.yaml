@@ -7,10 +7,12 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Name }}-reconciler
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "reconciler" nil nil) | nindent 2 }}
 spec:
   replicas: 1
-  serviceName: {{ .Name }}-reconciler
+  # Tells the pod the name of that Service, which does not select it.
+  serviceName: {{ .Name }}-peers
   # Lets an update replace the pod while it is unready.
   podManagementPolicy: Parallel
   selector:

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Name }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "client" $service.labels $service.annotations) | nindent 2 }}
 spec:
   type: {{ $service.type | default "ClusterIP" }}
@@ -24,6 +25,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Name }}-peers
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "peers" nil nil) | nindent 2 }}
 spec:
   clusterIP: None

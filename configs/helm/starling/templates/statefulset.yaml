@@ -6,6 +6,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ .Name }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "node" nil nil) | nindent 2 }}
 spec:
   replicas: {{ .Values.nodes }}
@@ -35,6 +36,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Name }}
+  namespace: {{ quote .Release.Namespace }}
   {{- include "starling.metadata" (list . "node" nil nil) | nindent 2 }}
 spec:
   maxUnavailable: 1
