@@ -23,13 +23,18 @@ class Pace {
   /// The intended beginning of the next operation if that has come.
   std::optional<Instant> next(Instant now) const {
     Instant intended = interval_ > 0 ? scheduled(begun_) : now;
-    if (intended > now || intended >= end_ || begun_ == operations_) return std::nullopt;
+    if (intended > now || ended(now)) return std::nullopt;
     return intended;
   }
   void begun() { ++begun_; }
-  /// Nothing begins after `at`.
-  void end_at(Instant at) { end_ = std::min(end_, at); }
-  bool ended(Instant now) const { return begun_ == operations_ || (interval_ > 0 ? scheduled(begun_) : now) >= end_; }
+  /// Ends the schedule at `at`, the present. Operations that are overdue count as offered, but do not begin.
+  void end_at(Instant at) {
+    end_ = std::min(end_, at);
+    interrupted_ = true;
+  }
+  bool ended(Instant now) const {
+    return interrupted_ || begun_ == operations_ || (interval_ > 0 ? scheduled(begun_) : now) >= end_;
+  }
   /// What has not begun by now never will.
   bool out_of_time(Instant now) const { return now >= end_; }
   /// How many operations have been due by `now`: what was offered.
@@ -49,6 +54,7 @@ class Pace {
   Instant end_;
   std::uint64_t operations_;
   std::uint64_t begun_{};
+  bool interrupted_{};
 };
 
 }  // namespace starling::bench

@@ -256,6 +256,19 @@ TEST_CASE("a rate timer wakes a poll once it is started, again and again") {
   }
 }
 
+TEST_CASE("an interrupted open loop does not work off its backlog") {
+  Plan plan;
+  plan.rate = 1000;
+  plan.time = 60s;
+  Pace pace(plan, Instant{});
+  const Instant now{10s};
+  REQUIRE(pace.next(now));
+  pace.end_at(now);
+  CHECK_FALSE(pace.next(now));
+  CHECK(pace.ended(now));
+  CHECK(pace.offered(now) == 10'000);
+}
+
 TEST_CASE("a closed loop begins now, until its time is over") {
   Plan plan;
   plan.closed = true;
