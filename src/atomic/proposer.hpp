@@ -157,7 +157,7 @@ class Proposer {
   Offloads offloads_;
   std::map<ring::Key, Instance> instances_;
   std::map<wire::RequestId, Instance*> by_request_;
-  NodeId slow_peer_;               ///< the last one whose promise was late
+  NodeId slow_peer_;                                     ///< the last one whose promise was late
   std::uint64_t reusable_from_{ceiling_.durable() + 1};  ///< ballots of lower rounds are not used again
   std::size_t sweeps_{};
   std::uint64_t swept_{};
