@@ -165,6 +165,8 @@ class Commands(unittest.TestCase):
         node = self.told(repair_now=compare, repair_status=tell_late,
                          cluster_members=lambda _: [member("n1", node.address)])
         self.assertEqual(self.run_on(node, "repair", "now")[0], "Verified: 1 copies hold the same.\n")
+        compared.clear()
+        self.assertEqual(json.loads(self.run_on(node, "-f", "json", "repair", "now")[0]), {"verified": 1})
 
     def test_repair_now_names_the_nodes_that_it_leaves_out_and_verifies_nothing_for_them(self) -> None:
         def compared_with(*names: str) -> dict[str, object]:

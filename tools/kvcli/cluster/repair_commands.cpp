@@ -172,7 +172,7 @@ class Everybody {
   std::map<std::string, std::string> missing_;
 };
 
-ExitCode tell(const Everybody& everybody, const Everybody::Count& count, bool one_partition) {
+ExitCode tell(const Everybody& everybody, const Everybody::Count& count, bool one_partition, Format format) {
   for (const auto& [id, message] : everybody.missing()) say(message);
   if (count.unreachable > 0)
     say(fmt::format("{} copies are on nodes that cannot be reached; they are compared when those are back",
@@ -180,7 +180,10 @@ ExitCode tell(const Everybody& everybody, const Everybody::Count& count, bool on
   // No answer mentions a partition whose replicas are all missing.
   const bool complete = count.unreachable == 0 && (everybody.missing().empty() || (one_partition && count.all > 0));
   if (count.verified == count.all && complete) {
-    print_line(fmt::format("Verified: {} copies hold the same.", count.all));
+    if (format == Format::json)
+      print_json({{"verified", count.all}});
+    else
+      print_line(fmt::format("Verified: {} copies hold the same.", count.all));
     return ExitCode::ok;
   }
   if (count.verified == count.all) {
@@ -242,7 +245,7 @@ ExitCode repair_now(Session& session, api::Client& client, const std::optional<s
     std::this_thread::sleep_for(ask_again);
   }
   progress.clear();
-  return tell(everybody, last, partition.has_value());
+  return tell(everybody, last, partition.has_value(), session.settings.format);
 }
 
 }  // namespace
