@@ -44,7 +44,7 @@ struct AtomicWritten : Map {
     RPC_FIELD("expires_ms", Time, if_set, "0.5.0", from.state.expires_ms, to.expires_ms,
               "With `ttl_ms`, in a restore: the deadline");
     RPC_FIELD("receipts", Opaque, unless_empty, "0.6.0", from.state.receipts, unused,
-              "In a restore: the key's receipts");
+              "Reserved: only `backup.atomic_get` returns receipts");
   }
 };
 

@@ -24,8 +24,8 @@ struct Founded : Map {
 /// The partitions for which one node takes the place of another.
 struct Move : Map {
   static void fields(auto& visit, const auto& from, auto& to) {
-    FIELD("from", IdOrNone, always, "0.1.0", from.from, to.from, "The old owner");
-    FIELD("to", IdOrNone, always, "0.1.0", from.to, to.to, "The new owner");
+    FIELD("from", IdOrNone, always, "0.1.0", from.from, to.from, "The old owner; empty for none");
+    FIELD("to", IdOrNone, always, "0.1.0", from.to, to.to, "The new owner; empty for none");
     FIELD("partitions", Number, always, "0.1.0", from.partitions, to.partitions, "The number of partitions");
     FIELD("bytes", Number, if_set, "0.1.0", from.bytes, to.bytes,
           "Their size, estimated from the answering node's data. Absent if it is unknown");

@@ -32,7 +32,8 @@ struct Upload : Map {
   static void fields(auto& visit, const auto& from, auto& to) {
     FIELD("id", Text, always, "0.3.0", from.id, to.id, "Its id, for `uploads.abort`");
     FIELD("bucket", Bytes, always, "0.3.0", from.end.key.bucket(), to.bucket, "The bucket of its key");
-    FIELD("key", Bytes, always, "0.3.0", from.end.key.key(), to.key, "Its key");
+    FIELD("key", Bytes, always, "0.3.0", from.end.key.key(), to.key,
+          "Its key; empty unless the caller may read the bucket");
     FIELD("state", UploadState, always, "0.3.0", from.state, to.state, "Its state");
     FIELD("bytes", Number, always, "0.3.0", from.end.bytes, to.bytes, "The bytes stored so far, per replica");
     FIELD("age_ms", Duration, always, "0.3.0", from.age_ms, to.age, "The time since it began");

@@ -67,6 +67,9 @@ present *if set*, the meaning says when. *RPC only* and *HTTP only* mark the dif
 [MessagePack-RPC](protocol.md) and [HTTP's JSON](http.md). Over HTTP, batches, uploads and the routes of smaller stores
 have documents of their own, which [openapi.json](../openapi.json) describes.
 
+`kvcli -f json` prints the fields that the C++ client reads, mostly with null for an absent one. Its commands for keys,
+buckets and users have shapes of their own, and its `status` adds the `uploads`.
+
 ## Simple types
 
 {simple}
