@@ -4,6 +4,7 @@
 
 #include "atomic/operations.hpp"
 #include "atomic/round.hpp"
+#include "format/key.hpp"
 #include "port/peers.hpp"
 #include "redis/lua/script_budget.hpp"
 

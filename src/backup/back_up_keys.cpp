@@ -7,6 +7,7 @@
 #include "backup/core/partition_backup.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
+#include "format/item.hpp"
 #include "format/reserved_bucket.hpp"
 
 namespace starling::backup {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "format/key.hpp"
+
 namespace starling::gateway {
 
 namespace {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/bytes.hpp"
 #include "runtime/loop/handle.hpp"
 #include "runtime/loop/loop.hpp"
 #include "runtime/net/handshake_pacer.hpp"

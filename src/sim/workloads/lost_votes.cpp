@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/monitors/availability.hpp"
+
 namespace starling::sim {
 
 namespace {

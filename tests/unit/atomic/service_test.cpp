@@ -2,6 +2,8 @@
 
 #include "../../scenarios/histories/histories.hpp"
 #include "../../support/paxos_world.hpp"
+#include "atomic/ceiling.hpp"
+#include "atomic/register.hpp"
 #include "sim/mutants.hpp"
 
 namespace starling::atomic::test {
