@@ -108,9 +108,11 @@ class OpenApi(secured.SecuredTest):
         self.keys(first, "/v1/kv")
         self.collections(first)
         self.atomic_keys(first)
+        self.other_kinds(first)
         self.batches(first)
         self.smaller_stores(first)
         self.large_values(first)
+        self.commits_that_fail(first)
         self.what_only_tells(first)
         self.changes(first)
         self.refusals(first)
@@ -119,6 +121,18 @@ class OpenApi(secured.SecuredTest):
         second.kill()
         self.writes_that_fail(first)
         self.assertEqual(set(named()) - self.seen, set())
+        # All routes share the default answer, so each of its headers has to come from only one.
+        shared = {name.lower() for name in DESCRIPTION["components"]["responses"]["Error"]["headers"]}
+        self.assertEqual(shared - {thing for _, _, status, thing in self.seen if status == "default"}, set())
+
+    def parts_and_conditions(self, node, path, **route):
+        """Provokes the answers that every address of one value has."""
+        for verb in ("GET", "HEAD"):
+            whole = self.tries(node, 200, verb, path, **route)[0].headers
+            self.tries(node, 206, verb, path, Range="bytes=0-0", **route)
+            self.tries(node, 304, verb, path, If_None_Match=whole["ETag"], **route)
+            self.tries(node, 412, verb, path, If_Match='"other"', **route)
+            self.tries(node, 416, verb, path, Range=f"bytes={whole['Content-Length']}-", **route)
 
     def keys(self, node, base, collection=""):
         def at(path, query=""):
@@ -131,17 +145,11 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "PUT", at("/bytes"), b"\xff", **key)
         self.tries(node, 200, "GET", at("/bytes"), **key)
         self.tries(node, 206, "GET", at("/bytes"), Range="bytes=0-", **key)
-        etag = self.tries(node, 200, "GET", at("/a/PUT"), **key)[0].headers["ETag"]
         self.tries(node, 200, "GET", at("/a/PUT"), Accept="application/json", **key)
-        for verb in ("GET", "HEAD"):
-            self.tries(node, 206, verb, at("/a/PUT"), Range="bytes=1-2", **key)
-            self.tries(node, 304, verb, at("/a/PUT"), If_None_Match=etag, **key)
-            self.tries(node, 412, verb, at("/a/PUT"), If_Match='"other"', **key)
-            self.tries(node, 416, verb, at("/a/PUT"), Range="bytes=9-", **key)
+        self.parts_and_conditions(node, at("/a/PUT"), **key)
         self.tries(node, 200, "PUT", at("/typed"), b"a,b", Content_Type="text/csv", **key)
         self.tries(node, 200, "GET", at("/typed"), **key)
         self.tries(node, 206, "GET", at("/typed"), Range="bytes=0-0", **key)
-        self.tries(node, 200, "HEAD", at("/a/PUT"), **key)
         for value in (b"milk", b"eggs"):
             self.tries(node, 200, "PUT", at("/cart"), value, **key)
         self.tries(node, 300, "GET", at("/cart"), **key)
@@ -179,6 +187,9 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "GET", f"/v1/items/PUT{query}", Accept="application/json", **key)
         for path in ("items", "collections/watch"):
             self.tries(node, 200, "GET", f"/v1/{path}{query}")
+        stale = self.tries(node, 200, "GET", f"/v1/items/PUT{query}", **key)[0].headers["Starling-Context"]
+        self.tries(node, 200, "PUT", f"/v1/items/PUT{query}", b"newer", **key)
+        self.tries(node, 200, "DELETE", f"/v1/items/PUT{query}", Starling_Context=stale, **key)
         self.tries(node, 200, "DELETE", f"/v1/items/PUT{query}", **key)
 
     def atomic_keys(self, node):
@@ -190,25 +201,39 @@ class OpenApi(secured.SecuredTest):
         node.call("backup.atomic_put", "tags", b"\x01a", {"type": "set", "ttl_ms": 3_600_000})
         self.tries(node, 200, "GET", "/v1/atomic/tags", Accept="application/json", **key)
         for verb in ("GET", "HEAD"):
-            self.tries(node, 200, verb, "/v1/atomic/bytes", **key)
             self.tries(node, 406, verb, "/v1/atomic/tags", **key)
             self.tries(node, 406, verb, "/v1/watch/tags?version=0", **watch)
-            self.tries(node, 304, verb, "/v1/atomic/bytes", If_None_Match=etag, **key)
-            self.tries(node, 404, verb, "/v1/atomic/typed?other_kind", **key)
-            self.tries(node, 404, verb, "/v1/kv/count?other_kind", route="/v1/kv/{key}")
-            self.tries(node, 404, verb, "/get?key=count&other_kind")
-            for name in ("bytes", "count"):
-                self.tries(node, 206, verb, f"/v1/atomic/{name}", Range="bytes=0-0", **key)
-                self.tries(node, 206, verb, f"/v1/watch/{name}?version=0", Range="bytes=0-0", **watch)
             self.tries(node, 200, verb, "/v1/atomic")
-            self.tries(node, 200, verb, "/v1/watch/bytes?version=0", **watch)
             self.tries(node, 200, verb, "/v1/watch/bytes?version=0", Accept="application/json", **watch)
-            self.tries(node, 304, verb, "/v1/watch/bytes?version=0", If_None_Match=etag, **watch)
             self.tries(node, 404, verb, "/v1/watch/absent?version=1", **watch)
-        self.tries(node, 200, "GET", "/v1/watch/count?version=0", **watch)
+        for name in ("bytes", "count"):
+            self.parts_and_conditions(node, f"/v1/atomic/{name}", **key)
+            self.parts_and_conditions(node, f"/v1/watch/{name}?version=0", **watch)
+        self.tries(node, 200, "DELETE", "/v1/atomic/bytes?if_value=other", **key)
         for verb in ("PUT", "DELETE"):
             self.tries(node, 412, verb, "/v1/atomic/bytes", If_None_Match="*", **key)
         self.tries(node, 200, "DELETE", "/v1/atomic/bytes", If_Match=etag, **key)
+
+    def other_kinds(self, node):
+        """Asks for the plain key "typed" and the atomic key "count" as if each were of the other kind."""
+        plain, atomic = {"route": "/v1/kv/{key}"}, {"route": "/v1/atomic/{key}"}
+        # A listing looks for atomic keys only in the buckets of the Redis port.
+        self.tries(node, 200, "PUT", "/v1/atomic/count?bucket=redis0", b"1", **atomic)
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 404, verb, "/v1/atomic/typed?other_kind", **atomic)
+            self.tries(node, 404, verb, "/v1/kv/count?other_kind", **plain)
+            self.tries(node, 404, verb, "/get?key=count&other_kind")
+            self.tries(node, 200, verb, "/v1/kv?bucket=redis0")
+        self.tries(node, 404, "PATCH", "/v1/kv/count?ttl=1h", **plain)
+        self.tries(node, 200, "DELETE", "/v1/kv/count", **plain)
+        self.tries(node, 200, "DELETE", "/v1/atomic/typed", **atomic)
+        self.tries(node, 412, "DELETE", "/v1/atomic/typed", If_Match='"1"', **atomic)
+        # These have no header for it.
+        self.tries(node, 412, "DELETE", "/v1/kv/count", If_Match='"1"', **plain)
+        self.tries(node, 412, "PUT", "/v1/atomic/typed", If_Match='"1"', **atomic)
+        self.tries(node, 404, "GET", "/v1/watch/typed?version=1", route="/v1/watch/{key}")
+        for name in ("get", "delete"):
+            self.tries(node, 200, "POST", f"/v1/batch/{name}?bucket=redis0", ["count"])
 
     def large_values(self, node):
         large = bytes(9_000_000)
@@ -218,9 +243,7 @@ class OpenApi(secured.SecuredTest):
         path, route = json.loads(siblings)["values"][0]["path"], {"route": "/v1/large/{value}"}
         self.assertEqual(self.tries(node, 200, "GET", path, **route)[1], large)
         self.tries(node, 206, "GET", "/fetch")
-        self.tries(node, 206, "GET", path, Range="bytes=0-9", **route)
-        self.tries(node, 206, "HEAD", path, Range="bytes=0-9", **route)
-        self.tries(node, 200, "HEAD", path, **route)
+        self.parts_and_conditions(node, path, **route)
         upload = json.loads(self.tries(node, 201, "POST", "/v1/uploads?key=sent")[1])["upload"]
         path, route = upload[upload.index("/v1/"):], {"route": "/v1/uploads/{upload}"}
         self.tries(node, 409, "PUT", path, b"text", Content_Range="bytes 5-8/9", **route)
@@ -230,6 +253,16 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "POST", path, **route)
         upload = json.loads(self.tries(node, 201, "POST", "/v1/uploads?key=sent")[1])["upload"]
         self.tries(node, 204, "DELETE", upload[upload.index("/v1/"):], **route)
+
+    def commits_that_fail(self, node):
+        upload = json.loads(self.tries(node, 201, "POST", "/v1/uploads?key=sent")[1])["upload"]
+        path, route = upload[upload.index("/v1/"):], {"route": "/v1/uploads/{upload}"}
+        piece = 2**20
+        self.tries(node, 200, "PUT", path, bytes(piece), Content_Range=f"bytes 0-{piece - 1}/{piece + 1}", **route)
+        self.tries(node, 409, "POST", path, **route)
+        self.tries(node, 200, "PUT", path, b"x", Content_Range=f"bytes {piece}-{piece}/{piece + 1}", **route)
+        self.tries(node, 412, "POST", path, If_None_Match="*", **route)
+        self.tries(node, 412, "POST", f"{path}?checksum=1", **route)
 
     def batches(self, node):
         items = [{"key": "x", "value": "1"}, {"key": {"base64": "/w=="}, "values": ["1", "2"], "bucket": "b"}]
@@ -244,12 +277,16 @@ class OpenApi(secured.SecuredTest):
     def smaller_stores(self, node):
         for verb in ("GET", "PUT", "POST"):
             self.tries(node, 200, verb, "/put?key=a&value=1")
+            self.tries(node, 412, verb, "/put?key=a&value=1", If_None_Match="*")
         for accept in ("*/*", "application/json"):
             self.tries(node, 200, "GET", "/get?key=a", Accept=accept)
             self.tries(node, 300, "GET", "/get?key=cart", Accept=accept)
         self.tries(node, 300, "GET", "/get?key=cart", Accept="multipart/mixed")
-        self.tries(node, 200, "GET", "/get?key=bytes")
-        self.tries(node, 200, "GET", "/get?key=typed")
+        for key in ("a", "bytes", "typed"):
+            self.parts_and_conditions(node, f"/get?key={key}")
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 409, verb, "/get?key=cart&raw")
+            self.tries(node, 409, verb, "/v1/kv/cart?raw", route="/v1/kv/{key}")
         self.tries(node, 404, "GET", "/get?key=absent")
         for status, key in ((200, "a"), (300, "cart"), (404, "absent")):
             self.tries(node, status, "HEAD", f"/get?key={key}")
@@ -272,15 +309,20 @@ class OpenApi(secured.SecuredTest):
                 self.tries(node, 200, "HEAD", path)
 
     def users(self):
-        node = self.node("secured").start("ready:")
+        node = self.node("secured", limits__user_rate=1).start("ready:")
         login = self.add_user(node, "root", "--role", "admin")
         admin = {"tls": login.tls, "Authorization": f"Bearer {login.token}"}
         self.tries(node, 200, "POST", "/v1/cluster/finish_upgrade", {}, **admin)
         for verb in ("GET", "HEAD"):
             self.tries(node, 200, verb, "/v1/user/list", **admin)
+            self.tries(node, 401, verb, "/v1/user/list", tls=login.tls)
         for action, body in (("add", {"token_hash": "a" * 64}), ("grant", {"read": ["b"]}), ("revoke", {"read": ["b"]}),
                              ("rotate", {"token_hash": "b" * 64}), ("remove", {})):
             self.tries(node, 200, "POST", f"/v1/user/{action}", {"name": "ann", **body}, **admin)
+        # Each item counts against the rate, so this batch uses up that of minutes.
+        reader = {"tls": login.tls, "Authorization": f"Bearer {self.add_user(node, 'shop', '--read-all').token}"}
+        self.tries(node, 200, "POST", "/v1/batch/get", [str(number) for number in range(300)], **reader)
+        self.tries(node, 503, "GET", "/v1/kv", **reader)
 
     def changes(self, node):
         third = self.http_node("third", cluster__seeds=node.peer, cluster__join="manual", transfer__rate="64KiB")
@@ -322,6 +364,7 @@ class OpenApi(secured.SecuredTest):
             response, _ = self.ask(node, "TRACE", some(path))
             allowed = {verb.lower() for verb in response.headers["Allow"].split(", ")}
             self.assertEqual((response.status, allowed), (405, operations.keys() - {"parameters"}))
+            self.seen.add((path, "trace", "default", "allow"))
 
 
 if __name__ == "__main__":
