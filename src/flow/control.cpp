@@ -82,7 +82,7 @@ bool Control::account(const port::Store& store, Instant now, port::Outbox& out) 
     if (is_refused)
       refused_reads_.push_back({ticket, std::unexpected(refuse_read(backlog, now, out))});
     else
-      backlog.on_submitted(ticket, now);
+      backlog.on_submitted(ticket, now, last_store_);
     return is_refused;
   }
   const std::uint64_t work = work_of(store.command);
@@ -116,6 +116,8 @@ void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
   } else if (std::holds_alternative<storage::UnsyncedPut>(*answer)) {
     return;
   }
+  gets_.on_written(ticket, now);
+  scans_.on_written(ticket, now);
   const auto is_answered = [&](const DiskMark& mark) { return mark.ticket == ticket && !mark.done; };
   const auto mark = std::ranges::find_if(disk_marks_, is_answered);
   if (mark != disk_marks_.end()) mark->done = true;  // small writes overtake large ones

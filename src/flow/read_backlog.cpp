@@ -7,6 +7,8 @@ namespace {
 
 /// A faster read has found its row in memory, or a disk without a queue.
 constexpr Duration latency_min = 20ms;
+/// A longer commit means that the disk is in trouble, and reads should go to another replica.
+constexpr Duration commit_wait_max = 500ms;
 constexpr Duration measurement_lifetime = 1s;
 constexpr Duration burst_length = 1s;
 constexpr Duration burst_delay_max = 250ms;
@@ -15,12 +17,12 @@ constexpr Duration standing_delay_max = 100ms;
 }  // namespace
 
 Duration ReadBacklog::Sample::time_per_read(Instant now) const {
-  return now < submitted + latency_min ? Duration() : (now - submitted) / ahead;
+  return now < timed_from + latency_min ? Duration() : (now - timed_from) / ahead;
 }
 
-void ReadBacklog::on_backlog(port::Ticket ticket, Instant now) {
+void ReadBacklog::on_backlog(port::Ticket ticket, Instant now, const std::optional<port::Ticket>& write) {
   if (sample_) return;
-  sample_ = {ticket, now, outstanding_};
+  sample_ = {ticket, write, write ? now + commit_wait_max : now, outstanding_};
   if (!is_measured(now)) began_ = now;
 }
 

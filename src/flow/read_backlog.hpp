@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -12,8 +13,13 @@ namespace starling::flow {
 /// have no Window. They are counted, and while there are many, one at a time is timed.
 class ReadBacklog {
  public:
-  void on_submitted(port::Ticket ticket, Instant now) {
-    if (++outstanding_ > outstanding_min) on_backlog(ticket, now);
+  /// `write`: the last write that is under way. Reads may wait for its commit and then finish all at once, so that
+  /// wait says nothing about the time per read.
+  void on_submitted(port::Ticket ticket, Instant now, const std::optional<port::Ticket>& write = {}) {
+    if (++outstanding_ > outstanding_min) on_backlog(ticket, now, write);
+  }
+  void on_written(port::Ticket write, Instant now) {
+    if (sample_ && sample_->write == write) sample_->timed_from = std::min(sample_->timed_from, now);
   }
   /// May also be called for an answer of which it is unknown whether it belongs to a read.
   void on_answered(port::Ticket ticket, Instant now) {
@@ -34,13 +40,14 @@ class ReadBacklog {
 
   struct Sample {
     port::Ticket ticket;
-    Instant submitted;
+    std::optional<port::Ticket> write;
+    Instant timed_from;
     std::int64_t ahead{};
 
     Duration time_per_read(Instant now) const;
   };
 
-  void on_backlog(port::Ticket ticket, Instant now);
+  void on_backlog(port::Ticket ticket, Instant now, const std::optional<port::Ticket>& write);
   void end_sample(Instant now);
   bool is_measured(Instant now) const;
   Duration delay_max(Instant now) const;

@@ -13,6 +13,25 @@ TEST_CASE("a few reads that hang are no backlog") {
   CHECK_FALSE(backlog.is_too_long(Instant{1min}));
 }
 
+TEST_CASE("reads that wait for one commit are no backlog, unless the commit hangs") {
+  constexpr port::Ticket write{port::Room::coordinator, 0};
+  ReadBacklog backlog;
+  Instant now;
+  for (int commit = 0; commit < 50; ++commit) {
+    for (std::uint64_t read = 0; read < 400; ++read) backlog.on_submitted(read_number(read), now, write);
+    now = now + 60ms;
+    REQUIRE_FALSE(backlog.is_too_long(now));
+    backlog.on_written(write, now);
+    for (std::uint64_t read = 0; read < 400; ++read) backlog.on_answered(read_number(read), now + 1ms);
+  }
+  for (std::uint64_t read = 0; read < 400; ++read) backlog.on_submitted(read_number(read), now, write);
+  SUBCASE("the commit hangs") { CHECK(backlog.is_too_long(now + 600ms)); }
+  SUBCASE("the reads are slow after it") {
+    backlog.on_written(write, now + 10ms);
+    CHECK(backlog.is_too_long(now + 60ms));
+  }
+}
+
 TEST_CASE("a burst of reads may wait longer than a standing backlog, however many others find their rows in memory") {
   constexpr std::uint64_t queued = 200;
   ReadBacklog backlog;
