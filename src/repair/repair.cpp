@@ -257,20 +257,27 @@ void Repair::account(Share share, Exchange::Traffic traffic) {
 /// One exchange at a time, and one pull unless its peer is far away. A pull finds out at its beginning what hints and
 /// earlier pulls have brought meanwhile, so those of one partition follow each other.
 void Repair::begin_next(Step& step) {
-  for (auto next = to_pull_.begin(); next != to_pull_.end() && !hints_.until(step.view.now);) {
-    const auto [peer, partition] = next->first;
-    const auto lanes = std::span(pulls_).first(flow::stretch(step.view, peer));
-    const auto lane = std::ranges::find_if(lanes, &Pull::idle);
-    if (lane == lanes.end()) break;
-    const auto entry = next++;
-    const auto has_it = [&, wanted = partition](const Pull& pull) {
-      return !pull.idle() && pull.share().second == wanted;
-    };
-    if (std::ranges::any_of(pulls_, has_it)) continue;
-    if (!resync_.covers(partition) && step.view.peers.reachable(peer))
-      lane->begin(entry->first, std::move(entry->second), step);
-    to_pull_.erase(entry);
-  }
+  const auto begin_pulls = [&](bool from_owners) {
+    for (auto next = to_pull_.begin(); next != to_pull_.end();) {
+      const auto entry = next++;
+      const auto [peer, partition] = entry->first;
+      if (step.view.ring.owns(peer, partition) != from_owners) continue;
+      const auto lanes = std::span(pulls_).first(flow::stretch(step.view, peer));
+      const auto lane = std::ranges::find_if(lanes, &Pull::idle);
+      if (lane == lanes.end()) break;
+      const auto has_it = [&, wanted = partition](const Pull& pull) {
+        return !pull.idle() && pull.share().second == wanted;
+      };
+      if (std::ranges::any_of(pulls_, has_it)) continue;
+      if (!resync_.covers(partition) && step.view.peers.reachable(peer))
+        lane->begin(entry->first, std::move(entry->second), step);
+      to_pull_.erase(entry);
+    }
+  };
+  // A former owner cannot stop, nor get its partitions back, before it has been pulled from. So it goes first, and does
+  // not wait for hints, which never end under overload.
+  begin_pulls(/*from_owners=*/false);
+  if (!hints_.until(step.view.now)) begin_pulls(/*from_owners=*/true);
   if (descent_.idle() && exchange_.idle() && !to_descend_.empty())
     descent_.begin(to_descend_.extract(to_descend_.begin()).value(), step);
 }

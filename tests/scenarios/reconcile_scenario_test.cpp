@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "scene.hpp"
+#include "sim/workloads/open_load.hpp"
 #include "sim/world/rings.hpp"
 
 namespace starling::sim {
@@ -12,8 +13,8 @@ struct Fleet {
   using State = port::ReconcileReply::State;
   using Hosts = std::vector<HostIndex>;
 
-  explicit Fleet(std::size_t hosts, std::size_t zones = 0)
-      : world({.hosts = hosts, .zones = zones, .engine = EngineKind::memory, .node = Scene::small_node()}) {
+  explicit Fleet(std::size_t hosts, std::size_t zones = 0, node::Config node = Scene::small_node())
+      : world({.hosts = hosts, .zones = zones, .engine = EngineKind::memory, .node = std::move(node)}) {
     for (HostIndex host = 0; host < hosts; ++host)
       for (HostIndex seed = 0; seed < hosts; ++seed) world.host(host).config().seeds.push_back(World::address_of(seed));
     world.start_all();
@@ -62,6 +63,24 @@ TEST_CASE("reconcile: it creates a cluster only if asked to, and if every seed i
   fleet.reach({0, 1, 2});
   CHECK(fleet.members() == 3);
   CHECK(fleet.step({0, 1, 2}, 3).handed_over);
+}
+
+TEST_CASE("reconcile: a cluster grows and shrinks again while writes overload its links") {
+  Fleet fleet(5, 0, {});
+  fleet.reach({0, 1, 2});
+  for (HostIndex from = 0; from < 5; ++from)
+    for (HostIndex to = 0; to < 5; ++to) fleet.world.network().links().limit(from, to, to == 2 ? 100'000 : 200'000);
+  OpenLoad load(fleet.world, {.hosts = {0, 1, 2}, .value_bytes = 8000, .timeout = 2s, .mixed = true, .keys = 301});
+  for (const Fleet::Hosts& wanted : {Fleet::Hosts{0, 1, 2, 3, 4}, Fleet::Hosts{0, 1, 2}}) {
+    const Instant began = fleet.world.now();
+    port::ReconcileReply reply;
+    do {
+      load.offer(400, 3s);
+      reply = fleet.step(wanted);
+    } while (reply.state != Fleet::State::reconciled && fleet.world.now() < began + 3min);
+    REQUIRE_MESSAGE((reply.state == Fleet::State::reconciled), reply.message);
+  }
+  CHECK_FALSE(std::ranges::all_of(load.writes(), &OpenLoad::Write::is_done));
 }
 
 TEST_CASE("reconcile: a node that restarted during a failed founding asks to join afterwards") {
