@@ -155,6 +155,8 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 300, "GET", at("/cart"), **key)
         self.tries(node, 300, "GET", at("/cart"), Accept="multipart/mixed", **key)
         self.tries(node, 300, "HEAD", at("/cart"), **key)
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 409, verb, at("/cart", "raw"), **key)
         self.tries(node, 412, "DELETE", at("/a/PUT"), If_Match='"other"', **key)
         self.tries(node, 200, "DELETE", at("/a/PUT"), **key)
         self.tries(node, 404, "GET", at("/a/PUT"), **key)
@@ -286,7 +288,6 @@ class OpenApi(secured.SecuredTest):
             self.parts_and_conditions(node, f"/get?key={key}")
         for verb in ("GET", "HEAD"):
             self.tries(node, 409, verb, "/get?key=cart&raw")
-            self.tries(node, 409, verb, "/v1/kv/cart?raw", route="/v1/kv/{key}")
         self.tries(node, 404, "GET", "/get?key=absent")
         for status, key in ((200, "a"), (300, "cart"), (404, "absent")):
             self.tries(node, status, "HEAD", f"/get?key={key}")

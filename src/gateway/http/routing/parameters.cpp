@@ -196,8 +196,12 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
     options.count_entry(params);
   }
   for (const auto& [name, text] : endpoint.target.query) {
+    const std::size_t before = params.size();
     if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());
-    options.count_entry(params);
+    if (const Option* extra = endpoint.route->extra; extra != nullptr && extra->name == name && !method.has(*extra))
+      params.resize(before);  // it is valid, and only the route's codec reads it
+    else
+      options.count_entry(params);
   }
   return decode(method, params);
 }
