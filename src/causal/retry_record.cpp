@@ -107,7 +107,7 @@ void RetryRecords::apply_to(Object& result) const {
       place->flags |= record.flags;
   }
   std::vector<std::uint64_t> replaced;
-  // All attempts are one write to the client. Whoever has replaced one of them has replaced them all.
+  // To the client, all attempts are one write. Once a different write has replaced one of them, all count as replaced.
   for (const auto& [dot, request] : attempts_)
     if (result.find(dot) == nullptr && !has_only_attempts(result, request)) replaced.push_back(request);
   // A late attempt has a dot that the replacing write did not cover. Only the mark keeps it from reviving the value.

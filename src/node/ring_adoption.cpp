@@ -95,7 +95,6 @@ void RingAdoption::on_saved(Cluster& cluster, const Result<storage::Answer>& ans
     cluster.new_lineage.give_up(answer.error());
 }
 
-/// The order matters: what this node has to do for the change must be known before anybody asks how far it has come.
 void RingAdoption::adopt(Cluster& cluster, const ring::Ring& before, Instant now, port::Outbox& out) {
   const ring::Ring& ring = cluster.ring();
   cluster.membership.on_ring(ring.epoch(), health::member_ids(ring), port::required_version(ring));
@@ -110,6 +109,7 @@ void RingAdoption::adopt(Cluster& cluster, const ring::Ring& before, Instant now
   cluster.new_lineage.on_ring(before, ring);
   if (cluster.revoked.on_policy(before.policy(), ring.policy()))
     out.store(cluster.tickets.next(), storage::SaveRecord{cluster.revoked.record_name, cluster.revoked.record()});
+  // After adopt_placement(), or this node would report that it has nothing left to fetch for the change.
   cluster.changes.on_ring(cluster.view(now), out);
   if (decided_here_ == ring.epoch()) announce(cluster, before, out);
   cluster.epochs.on_ring(ring, out);

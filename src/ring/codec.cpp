@@ -26,7 +26,7 @@ std::vector<Member> read_members(ByteReader& in) {
     const BytesView zone = in.sized_bytes();
     const std::uint64_t weight = in.varint();
     const std::uint8_t standing = in.byte();
-    in.require(weight <= weight_max && standing <= static_cast<std::uint8_t>(Standing::leaving) &&
+    in.require(weight <= weight_max && standing <= static_cast<std::uint8_t>(last_standing) &&
                (members.empty() || members.back().id < id));
     members.push_back({.id = id,
                        .zone = std::string(zone),
@@ -150,7 +150,7 @@ Result<Ring> decode_ring(BytesView bytes) {
   RingParts parts{.cluster = {in.fixed64()}, .epoch = {in.varint()}};
   const std::uint64_t replicas = in.varint();
   const std::uint8_t stage = in.byte();
-  in.require(replicas <= replicas_max && stage <= static_cast<std::uint8_t>(Stage::read_new));
+  in.require(replicas <= replicas_max && stage <= static_cast<std::uint8_t>(last_stage));
   parts.replicas = static_cast<std::uint32_t>(replicas);
   parts.stage = static_cast<Stage>(stage);
   parts.members = read_members(in);

@@ -18,6 +18,7 @@ inline constexpr std::size_t machine_bytes_max = 64;
 /// joining: is to get partitions by the change that is under way, and decides nothing yet.
 /// leaving: is to have none any more, and stays a member until it has none.
 enum class Standing : std::uint8_t { active, joining, leaving };
+inline constexpr Standing last_standing = Standing::leaving;
 
 /// A node as the ring knows it. Names and addresses are not here: they come from gossip, so a
 /// node may move without a new ring.

@@ -290,8 +290,7 @@ Result<> check_collections(const Ring& ring) {
                 fmt::format("collections need a partition count that is a power of two, and this cluster has {}. "
                             "Restore a backup into a new cluster with such a count",
                             ring.partitions()));
-  if (ring.policy().allows(Feature::collections)) return {};
-  return std::unexpected(refusal_of(Feature::collections));
+  return check_upgraded(ring.policy(), Feature::collections);
 }
 
 Result<> check_item_kind(const Ring& ring, BytesView bucket, bool atomic) {

@@ -26,6 +26,7 @@ using Assignment = std::vector<PreferenceList>;
 /// How far a change from one assignment to the next has come. While it is under way every write is
 /// made under both; reads go by the present one until all newcomers hold what they own, then by the next.
 enum class Stage : std::uint8_t { settled, read_old, read_new };
+inline constexpr Stage last_stage = Stage::read_new;
 
 /// All that a ring says, unchecked.
 struct RingParts {

@@ -233,7 +233,7 @@ void check_sizes(Engine& engine, const Rows& model) {
     if (sibling.tombstone) continue;
     BucketSize& size = expected[key.bucket()];
     ++size.keys;
-    size.bytes += key.bytes.size() + row.size() + (format::large::is_wrapped(sibling.value) ? model_manifest_bytes : 0);
+    size.bytes += key.bytes.size() + row.size() + (format::open_envelope(sibling.value) ? model_manifest_bytes : 0);
   }
   REQUIRE(sizes_of(engine).size() == expected.size());
   for (const BucketSize& size : sizes_of(engine)) {

@@ -20,7 +20,7 @@ std::vector<ring::Member> changed_labels(const health::Roster& roster);
 /// Returns the members that have no machine in the ring yet, with the configured one. Any change of members records it.
 std::vector<ring::Member> new_machines(const health::Roster& roster);
 
-/// Names members and nodes that ask to join. The result refers to `cluster`.
+/// Names members and nodes that ask to join. The result refers to `roster`.
 topology::NameOf node_namer(const health::Roster& roster, Instant now);
 
 /// Returns the nodes of this intent whose join is held.

@@ -59,8 +59,6 @@ bool is_valid_type(BytesView type) {
   return type.size() <= 32 * 1024 && std::ranges::none_of(type, is_control);
 }
 
-bool is_wrapped(BytesView stored) { return open_envelope(stored).has_value(); }
-
 Bytes encode(const Manifest& manifest) {
   Bytes out;
   append_manifest(out, {encode(manifest.upload), manifest.bytes, manifest.chunk_bytes});

@@ -34,8 +34,6 @@ Bytes wrap(Content content);
 Content unwrap(Bytes stored);
 /// Returns the manifest of a large value, and nothing for any other.
 std::optional<Manifest> manifest_in(BytesView stored);
-/// Returns whether stored bytes are an envelope.
-bool is_wrapped(BytesView stored);
 /// Returns the bytes that the client stored; empty for a manifest.
 BytesView value_in(BytesView stored);
 /// Returns the content type of a stored value; empty if it has none.

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "base/bytes.hpp"
+#include "protocol/results/policy.hpp"
 #include "ring/policy.hpp"
 
 /// The spellings that requests, results, error messages and the audit log share.
@@ -22,8 +23,10 @@ struct UserRole {
   std::string_view name;
   bool ring::Grants::*granted;
 };
-inline constexpr std::array user_roles{UserRole{"monitor", &ring::Grants::monitor},
-                                       UserRole{"backup", &ring::Grants::backup},
-                                       UserRole{"admin", &ring::Grants::admin}};
+inline constexpr auto& role_names = protocol::results::Role::words;
+inline constexpr std::array user_roles{UserRole{role_names[0], &ring::Grants::monitor},
+                                       UserRole{role_names[1], &ring::Grants::backup},
+                                       UserRole{role_names[2], &ring::Grants::admin}};
+static_assert(user_roles.size() == role_names.size());
 
 }  // namespace starling::gateway

@@ -20,6 +20,8 @@ static_assert(protocol::results::MemberState::words.size() ==
               std::to_underlying(wire::last_of<wire::MemberState>()) + 1);
 static_assert(protocol::results::SecurityMode::words.size() ==
               std::to_underlying(wire::last_of<wire::Security::Mode>()) + 1);
+static_assert(protocol::results::Stage::words.size() == std::to_underlying(ring::last_stage) + 1);
+static_assert(protocol::results::Standing::words.size() == std::to_underlying(ring::last_standing) + 1);
 
 struct HelloView {
   const port::InfoReply& info;

@@ -77,12 +77,12 @@ struct ListedAtomicKey : Map {
 
 /// A page of atomic keys.
 struct AtomicPage : Map {
-  static void fields(auto& visit, const auto& from, auto& to) {
-    HTTP_FIELD("bucket", Bytes, if_set, "0.4.0", from.bucket, unused, "The bucket, if the query names one");
-    FIELD("items", Array<ListedAtomicKey>, always, "0.4.0", from.items, to.items, "The keys");
-    RPC_FIELD("cursor", Opaque, always, "0.4.0", from.reply.cursor, to.cursor,
-              "For the next page; empty after the last");
-    HTTP_FIELD("after", Opaque, always, "0.4.0", from.reply.cursor, unused, "For the next page; empty after the last");
+  // Nodes send it by the list of Page, so it has no `from` column.
+  static void fields(auto& visit, const auto&, auto& to) {
+    HTTP_FIELD("bucket", Bytes, if_set, "0.4.0", unused, unused, "The bucket, if the query names one");
+    FIELD("items", Array<ListedAtomicKey>, always, "0.4.0", unused, to.items, "The keys");
+    RPC_FIELD("cursor", Opaque, always, "0.4.0", unused, to.cursor, "For the next page; empty after the last");
+    HTTP_FIELD("after", Opaque, always, "0.4.0", unused, unused, "For the next page; empty after the last");
   }
 };
 

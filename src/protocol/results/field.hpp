@@ -14,7 +14,7 @@
 ///     MessagePack          gateway/results/packer.hpp
 ///     HTTP's JSON          gateway/http/json/results.hpp
 ///     the C++ client       client/fields.hpp
-///     kvcli -f json        tools/kvcli/output/json_of.hpp
+///     kvcli -f json        tools/kvcli/output/json_of.hpp, except for keys, buckets and users
 ///     the reference and the schemas of openapi.json      tools/generate, which also uses each type's comment
 ///
 /// A node compiles only the `from` column and a client only the `to` column, so neither sees the other's structs.
