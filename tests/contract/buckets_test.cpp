@@ -8,6 +8,7 @@
 #include "atomic/register.hpp"
 #include "causal/visibility.hpp"
 #include "contract/store.hpp"
+#include "format/envelope.hpp"
 #include "format/large/content.hpp"
 #include "storage/bucket_index.hpp"
 #include "storage/row.hpp"

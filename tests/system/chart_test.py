@@ -6,6 +6,7 @@
 import json
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import unittest
@@ -16,6 +17,7 @@ from chart_values import Rendering  # noqa: F401
 from containers import network, story
 from containers.container import IMAGE, Container, Image, volume
 from containers.control_plane import self_signed
+from containers.pod import Pod
 
 
 def released_image(root: pathlib.Path) -> Image:
@@ -29,6 +31,15 @@ def released_image(root: pathlib.Path) -> Image:
     # The archive is `git archive 795c022 configs/helm configs/container`, which a shallow clone cannot make.
     execute("tar", "-xf", SOURCE / "tests/system/containers/configs-0.5.0.tar.xz", "-C", root)
     return Image(root / "configs/container", programs / "kvnode", programs / "kvcli")
+
+
+def longest_wait(pod: Pod, step: int) -> int:
+    """Runs a copy of the pod's stop hook, whose pauses count as `step` seconds. Returns the time until it gives up."""
+    hook = pod.container.attempt("bash", "-c", f'sleep() {{ SECONDS=$((SECONDS + {step})); }}; source "$0"',
+                                 *pod.main["lifecycle"]["preStop"]["exec"]["command"])
+    gave_up = harness.wait_until(lambda: re.search(r"stopping after (\d+)", hook.stdout + pod.log()),
+                                 f"the hook gives up: {hook}")
+    return int(gave_up[1])
 
 
 class ReleasedScripts(story.ChartTest):
@@ -149,6 +160,26 @@ class Changes(story.Story):
         (self.root / "ca.pem").write_text(self.kvcli("security", "ca"))
         self.https(f"{name}-0", "readyz", "--cacert", self.root / "ca.pem")
 
+    def test_backups_under_any_account_follow_kustomize(self) -> None:
+        self.release.name, self.release.reconciler = "prod-db-eu", "prod-db-reconciler-eu"
+        self.namespace.add_machines("a")
+        self.namespace.add_claim("backups")
+        self.kubectl("create", "serviceaccount", "db")
+        for account in ({"name": "own"}, {"create": False}):
+            self.release.kustomize({"namePrefix": "prod-", "nameSuffix": "-eu"}, nodes=1,
+                                   backup={"claim": "backups"}, serviceAccount=account)
+            self.expect_members(1)
+            self.release.run_backup_job()
+            self.release.run_backup_job("kvcli", "ring")  # as a restore replaces the arguments
+            self.kubectl("scale", "statefulset/prod-db-eu", "--replicas=0")
+            self.release.wait_until_gone()
+
+        # A restore must not guess between two clusters.
+        twin, = (one for one in self.release.render() if (one["kind"], one["metadata"]["name"]) == ("Service", "db"))
+        self.release.apply([twin])
+        harness.wait_until(lambda: self.kubectl("get", "endpointslices", "--selector=kubernetes.io/service-name=db"))
+        self.assertRaisesRegex(AssertionError, "found 2", self.release.run_backup_job)
+
     def test_the_release_0_5_0_upgrades_in_place(self) -> None:
         self.namespace.images["starling:0.5.0"] = released_image(self.root)
         self.namespace.add_claim("backups")
@@ -194,6 +225,50 @@ class Mistakes(story.Story):
             namespace.held.clear()
             self.expect_members(4)
         self.assertIs(self.pod("db-1"), healthy)
+
+    def test_an_unchecked_upgrade_waits_for_a_pod_that_is_down(self) -> None:
+        self.namespace.add_machines("aaa")
+        self.release.kustomize({})
+        self.expect_members(3)
+        second, first = self.pod("db-1"), self.pod("db-2")
+        with self.load():
+            self.namespace.crash("db-0")
+            self.release.kustomize({}, redis=True)
+            harness.wait_until(lambda: "starling-pod:" in first.log(), "the hook says why it waits")
+            self.assertGreaterEqual(longest_wait(first, step=21600), 86400)
+            self.assertGreater(first.spec["terminationGracePeriodSeconds"], 86400)
+            self.assertEqual(second.container.run("kvcli", "get", "key0").strip(), "value")
+            self.assertFalse(first.has_ended or second.deleted.is_set())
+            self.namespace.held.clear()
+            harness.wait_until(lambda: second.has_ended, "the rollout continues")
+            self.expect_members(3)
+
+    def test_an_unchecked_mistake_stops_at_the_first_pod(self) -> None:
+        def roll_out(**values: object) -> Pod:
+            old = self.pod("db-2")
+            self.release.kustomize({}, **values)
+            harness.wait_until(lambda: self.pod("db-2") is not old, "db-2 is replaced", tolerate=KeyError)
+            new = self.pod("db-2")
+            new.crashed = True  # it may exit with an error
+            harness.elapse(10, "the rollout must go no further")
+            self.assertFalse(new.ready or any(pod.deleted.is_set() for pod in others))
+            return new
+
+        self.add_key("other-key")
+        self.namespace.add_machines("aaa")
+        self.release.kustomize({})
+        self.expect_members(3)
+        others = [self.pod("db-0"), self.pod("db-1")]
+        with self.load():
+            self.assertEqual(roll_out(tls={"secret": "missing"}).phase, "Pending")
+            self.assertRegex(roll_out(tls={"secret": "other-key"}).log(), r"tls\.(crt|key)")
+            isolated = roll_out(keySecret="other-key")
+            self.release.kustomize({})
+            harness.wait_until(isolated.deleted.is_set, "the mistake is undone")
+            self.assertLess(longest_wait(isolated, step=300), 900)
+            isolated.container.attempt("sh", "-c", "kill 1")
+            self.expect_members(3)
+        self.assertEqual([self.pod("db-0"), self.pod("db-1")], others)
 
     def test_reinstalling_with_fewer_nodes_and_then_without_the_volumes(self) -> None:
         self.install(nodes=5)

@@ -69,8 +69,9 @@ zones:
   enabled: false
   label: topology.kubernetes.io/zone
 
-# How long a terminating pod keeps serving while its stop would cost some key its quorum.
-stopWaitSeconds: 600
+# How long a terminating pod keeps serving while its stop would cost some key its quorum. An upgrade that skips
+# the check waits this long for a pod that is down. A pod that is unready itself waits ten minutes at most.
+stopWaitSeconds: 86400
 
 # How long a pod that is scaled away may take to hand over its data. A change applies to pods that start afterwards.
 handoverSeconds: 3600

@@ -1,5 +1,10 @@
 {{- if and (include "starling.on" .Values.enabled) .Values.backup.claim }}
 {{- include "starling.names" . }}
+{{- /*
+Kustomize changes no variable, but it renames the default account along with the Service. Under any other account, the
+job finds the Service by its labels. The job's own name is no guide, because a restore's job can have any name.
+*/}}
+{{- $byLabels := not (and (eq .Account .Name) (include "starling.on" (.Values.serviceAccount).create)) }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -24,10 +29,22 @@ spec:
           {{- include "starling.jobPod" . | nindent 10 }}
             - name: backup
               persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}
+            {{- if $byLabels }}
+            {{- include "starling.accountVolume" . | nindent 12 }}
+            {{- end }}
           containers:
             - name: backup
               {{- include "starling.container" . | nindent 14 }}
                 - {name: backup, mountPath: /backup}
+              {{- if $byLabels }}
+                {{- include "starling.accountMount" . | nindent 16 }}
+              {{- $labels := list }}
+              {{- range $label, $value := include "starling.selector" (list . "client") | fromJson }}
+                {{- $labels = append $labels (print $label "=" $value) }}
+              {{- end }}
+              # The lookup is not among the arguments, because a restore replaces them.
+              command: [tini, -g, --, starling-pod, client, {{ join "," $labels | quote }}]
+              {{- end }}
               # Each cluster has its own directory, so an empty successor never rotates out the backups of a lost one.
               args:
                 - sh
@@ -38,13 +55,10 @@ spec:
                   exec starling-backup "/backup/$cluster" {{ int .Values.backup.keep }} {{ int .Values.backup.increments }}
               env:
                 {{- include "starling.env" . | nindent 16 }}
-                {{- if eq .Account .Name }}
-                # Kustomize renames the account along with the Service, but it changes no variable.
+                {{- if not $byLabels }}
                 - {name: STARLING_SERVICE, valueFrom: {fieldRef: {fieldPath: spec.serviceAccountName}}}
-                {{- else }}
-                - {name: STARLING_SERVICE, value: {{ quote .Name }}}
-                {{- end }}
                 - {name: STARLING_NODE, value: "$(STARLING_SERVICE):4701"}
+                {{- end }}
                 - {name: TMPDIR, value: /backup}
                 {{- with .Values.backup.encryptTo }}
                 - {name: STARLING_ENCRYPT_TO, value: {{ join " " . | quote }}}
