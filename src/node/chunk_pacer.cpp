@@ -91,6 +91,13 @@ bool ChunkPacer::hold_until(Instant turn, Event& event, const Step& step) {
   return true;
 }
 
+void ChunkPacer::on_peer_lost(NodeId peer) {
+  std::erase_if(held_, [&](const auto& entry) {
+    const auto* arrived = std::get_if<port::MessageArrived>(&entry.second);
+    return arrived != nullptr && arrived->from == peer;
+  });
+}
+
 std::optional<ChunkPacer::Held> ChunkPacer::on_timer(port::Ticket ticket) {
   auto held = held_.extract(ticket);
   if (!held) return std::nullopt;

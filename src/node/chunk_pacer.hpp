@@ -45,6 +45,9 @@ class ChunkPacer {
   bool holds_back(port::MessageArrived& arrived, const Step& step);
   /// Returns the delayed event for this timer, if any.
   std::optional<Held> on_timer(port::Ticket ticket);
+  /// Drops that peer's writes. It may restart without them, and would reuse their dots if this node confirmed its
+  /// actors before storing them.
+  void on_peer_lost(NodeId peer);
   bool idle() const { return held_.empty(); }
 
  private:

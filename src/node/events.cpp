@@ -191,6 +191,7 @@ void EventDispatch::operator()(port::PeerConnected&& event) {
 
 void EventDispatch::operator()(port::PeerDisconnected&& event) {
   rooms.membership.on_disconnected(event.node, now, out);
+  rooms.chunk_pace.on_peer_lost(event.node);
   if (rooms.cluster) rooms.cluster->on_peer_lost(event.node, now, out);
 }
 

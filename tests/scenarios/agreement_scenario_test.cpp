@@ -1,7 +1,6 @@
 #include "histories/agreement_scene.hpp"
 #include "histories/histories.hpp"
 #include "sim/mutants.hpp"
-#include "sim/trial.hpp"
 
 namespace starling::sim {
 namespace {
@@ -246,12 +245,31 @@ TEST_CASE("agreement: a removed user stays out after a rollback that nobody witn
   CHECK((absent.policy()->find("ann") == nullptr || !absent.check_users()));
 }
 
-// A crash and damage take a node's last write. Its peers confirm its counters 3 ms later, and store that write only
-// afterwards. If a change makes this seed run differently, the fault remains: it needs a history of its own then.
-TEST_CASE("agreement: a lost write that reaches the peers late keeps its dot" * doctest::should_fail()) {
-  const TrialConfig config{
-      .seed = 1799136024536, .hosts = 3, .data_model = true, .lost_state = true, .collections = true};
-  CHECK(run_trial(config).violations.empty());
+// The sender may have lost that chunk in its crash. Its peers would then confirm a counter that is too low.
+TEST_CASE("agreement: no replica stores a paced chunk after it has confirmed the actors of the restarted sender") {
+  Scene scene(1, 3);
+  World& world = scene.world;
+  for (int put = 0; put < 60; ++put) scene.put(0, 0, Op::Strength::all);  // small requests begin the pacing
+  int arrived = 0;
+  std::set<HostIndex> confirmed;
+  for (const HostIndex replica : {1, 2}) {
+    world.host(replica).misses = [&](const wire::Message& message) {
+      arrived += std::holds_alternative<wire::MergeRequest>(message) ? 1 : 0;
+      return false;
+    };
+    world.host(replica).disk().on_committed = [&, replica](const storage::Command& command, const auto&) {
+      if (std::holds_alternative<storage::CheckActors>(command)) confirmed.insert(replica);
+      if (const auto* merge = std::get_if<storage::Merge>(&command); merge != nullptr && !merge->looks_for_strays)
+        CHECK_FALSE(confirmed.contains(replica));
+    };
+  }
+  const ring::Key chunk = *ring::Key::make(ring::reserved_bucket, ring::chunk_prefix);
+  world.host(0).ask(port::PutRequest{.key = chunk, .value = "bytes"}, [](const auto&) {});
+  while (arrived < 2 && world.host(0).owes() > 0) world.run_for(50us);
+  world.host(0).kill();
+  world.host(0).start();
+  world.run_for(1s);
+  CHECK(confirmed.size() == 2);
 }
 
 TEST_CASE("agreement: values that were written under two rings reach every replica once the operator has chosen") {

@@ -104,6 +104,15 @@ TEST_CASE_FIXTURE(Paced, "beside small requests the replicas of a chunk store it
   CHECK(receive({3}, write) < ChunkPacer::replica_wait_max);
 }
 
+TEST_CASE_FIXTURE(Paced, "a replica drops the waiting chunks of a lost peer, and no others") {
+  serve_small(1ms);
+  REQUIRE(receive({3}, {.key = chunk.bytes, .ttl = 1s}) > 0ms);
+  REQUIRE(receive({2}, {.key = chunk.bytes, .ttl = 1s}) > 0ms);
+  pace.on_peer_lost({3});
+  CHECK(std::get<port::MessageArrived>(pace.on_timer(timer().ticket).value()).from == NodeId{2});
+  CHECK(pace.idle());
+}
+
 TEST_CASE_FIXTURE(Paced, "a replica holds back no small write, no repair, and nothing that it will refuse") {
   serve_small(1ms);
   CHECK(receive({3}, {.key = small.bytes, .ttl = 1s}) == 0ms);
