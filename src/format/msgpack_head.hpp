@@ -52,8 +52,8 @@ Head wide_head(Kind kind, BytesView bytes) {
   return {kind, 1 + sizeof(Int), static_cast<std::uint64_t>(value)};
 }
 
-/// Of bytes that begin with 0xc0 or more.
-[[gnu::noinline]] inline Head read_marked_head(BytesView bytes) {
+/// Of bytes that begin with 0xc0 or more. Any lower marker gives Kind::forbidden.
+inline Head read_marked_head(BytesView bytes) {
   const auto marker = static_cast<std::uint8_t>(bytes.front());
   if (marker >= 0xe0) return {Kind::negative, 1, static_cast<std::uint64_t>(static_cast<std::int8_t>(marker))};
   switch (marker) {

@@ -12,7 +12,7 @@ namespace starling::wire {
 /// next, and gets it or a harmless default (0, false, empty). The first disappointment sticks, so a
 /// decoder reads field after field and looks at ok() once, at the end. Views point into the bytes.
 ///
-/// Starling packs with msgpack-c and reads with this: both its protocols know what must come next,
+/// Starling does not read with msgpack-c: both its protocols know what must come next,
 /// so a tree of objects (and the zone that holds it, and the exceptions on the way there) would be
 /// built only to be taken apart; and nothing here can take memory, whatever the bytes claim.
 class Reader {
@@ -47,41 +47,48 @@ class Reader {
   }
 
  private:
-  /// Steps over the head of a value of this kind.
-  std::uint64_t take(Kind kind);
-  std::size_t container(Kind kind, std::size_t bytes_per_item);
+  /// Steps over the head of a value of this kind, and returns its number. The `count` markers from `first` on are
+  /// whole heads, and stand for the numbers from 0.
+  template <Kind kind, unsigned first, unsigned count>
+  [[gnu::always_inline]] std::uint64_t take() {
+    const unsigned number = rest_.empty() ? count : static_cast<std::uint8_t>(rest_.front()) - first;
+    if (number >= count) return take_wide<kind>();
+    rest_.remove_prefix(1);
+    return number;
+  }
+  template <Kind kind>
+  [[gnu::noinline, gnu::flatten]] std::uint64_t take_wide() {
+    const Head head = rest_.empty() ? Head() : detail::read_marked_head(rest_);
+    if (head.kind != kind) [[unlikely]] {
+      fail();
+      return 0;
+    }
+    rest_.remove_prefix(head.size);
+    return head.number;
+  }
+  std::size_t container(std::uint64_t items, std::size_t bytes_per_item);
 
   BytesView rest_;
   bool ok_ = true;
 };
 
-inline std::uint64_t Reader::take(Kind kind) {
-  const Head head = read_head(rest_);
-  if (head.kind != kind) [[unlikely]] {
-    fail();
-    return 0;
-  }
-  rest_.remove_prefix(head.size);
-  return head.number;
-}
-
 inline std::uint64_t Reader::natural(std::uint64_t max) {
-  const std::uint64_t value = take(Kind::natural);
+  const std::uint64_t value = take<Kind::natural, 0x00, 128>();
   if (value <= max) [[likely]]
     return value;
   fail();
   return 0;
 }
 
-inline bool Reader::boolean() { return take(Kind::boolean) != 0; }
+inline bool Reader::boolean() { return take<Kind::boolean, 0xc2, 2>() != 0; }
 
 inline BytesView Reader::bytes() {
-  const std::uint64_t size = take(Kind::bytes);
+  const std::uint64_t size = take<Kind::bytes, 0xa0, 32>();
   if (size > rest_.size()) [[unlikely]] {
     fail();
     return {};
   }
-  const BytesView found = rest_.substr(0, size);
+  const BytesView found(rest_.data(), size);
   rest_.remove_prefix(size);
   return found;
 }
@@ -92,15 +99,14 @@ inline bool Reader::nil() {
   return true;
 }
 
-inline std::size_t Reader::container(Kind kind, std::size_t bytes_per_item) {
-  const std::uint64_t items = take(kind);
+inline std::size_t Reader::container(std::uint64_t items, std::size_t bytes_per_item) {
   if (items <= rest_.size() / bytes_per_item) [[likely]]
     return items;
   fail();
   return 0;
 }
 
-inline std::size_t Reader::array() { return container(Kind::array, 1); }
-inline std::size_t Reader::map() { return container(Kind::map, 2); }
+inline std::size_t Reader::array() { return container(take<Kind::array, 0x90, 16>(), 1); }
+inline std::size_t Reader::map() { return container(take<Kind::map, 0x80, 16>(), 2); }
 
 }  // namespace starling::wire

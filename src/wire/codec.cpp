@@ -22,19 +22,21 @@ bool is_v4_mapped(const Address& address) {
 }
 
 template <class T>
-void append(const T& value, Bytes& out, Version version) {
-  BytesSink sink(out);
-  Writer writer(sink, version);
-  write(writer, value);
+[[gnu::flatten]] void append(const T& value, Bytes& out, Version version) {
+  append_written(out, [&](auto to) { return write(to, value, version); });
 }
 
 template <class T>
-Result<T> decode(BytesView bytes, const char* what, Version version) {
+[[gnu::cold, gnu::noinline]] void set_invalid(Result<T>& value, BytesView bytes, const char* what) {
+  value = fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid {}", bytes.size(), what));
+}
+
+template <class T>
+[[gnu::flatten]] Result<T> decode(BytesView bytes, const char* what, Version version) {
   FieldReader reader(bytes, version);
   Result<T> value;
   read(reader, *value);
-  if (!reader.finished())
-    value = fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid {}", bytes.size(), what));
+  if (!reader.finished()) set_invalid(value, bytes, what);
   return value;
 }
 
@@ -49,12 +51,18 @@ Bytes seal_of(BytesView body) {
 
 }  // namespace
 
-void write(Writer& writer, const Address& address) {
-  if (!address) return pack_bin(writer, {});
+Bytes address_bytes(const Address& address) {
+  if (!address) return {};
   const std::size_t from = is_v4_mapped(address) ? v4_mapped_at : 0;
   Bytes bytes(reinterpret_cast<const char*>(address.ip.data() + from), address.ip.size() - from);
   append_big_endian(bytes, address.port, 2);
-  pack_bin(writer, bytes);
+  return bytes;
+}
+
+[[gnu::flatten]] void read(FieldReader& reader, Bytes& bytes) {
+  const BytesView found = reader.bytes();
+  bytes.clear();
+  bytes.resize_and_overwrite(found.size(), [found](char* data, std::size_t) { return found.copy(data, found.size()); });
 }
 
 void read(FieldReader& reader, Address& address) {
@@ -99,12 +107,10 @@ Result<MemberUpdate> decode_kept_member(BytesView bytes) {
 
 Bytes encode(const Datagram& datagram, Version version) {
   Bytes out;
-  BytesSink sink(out);
-  Writer writer(sink, version);
-  const auto values = fields(datagram);
-  writer.pack_array(first_datagram_items + (version > 1));
-  if (version > 1) write(writer, version);
-  write_all(writer, values);
+  append_written(out, [&](auto to) {
+    to = to.array(first_datagram_items + (version > 1));
+    return write_all(version > 1 ? to.natural(version) : to, fields(datagram), version);
+  });
   seal_datagram(out);
   return out;
 }

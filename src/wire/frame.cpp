@@ -7,6 +7,7 @@
 
 #include "base/ensure.hpp"
 #include "base/release.hpp"
+#include "format/msgpack_cursor.hpp"
 #include "format/msgpack_head.hpp"
 #include "wire/stranger.hpp"
 
@@ -20,7 +21,7 @@ constexpr std::size_t kept_bytes = 256 * 1024;
 /// Bytes reserved per byte received, so that a frame's length alone claims no memory.
 constexpr std::size_t reserve_factor = 8;
 
-Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
+[[gnu::cold, gnu::noinline]] Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
   const BytesView words = words_at_peer_port(recognise(first_bytes));
   if (!words.empty()) return {ErrorCode::malformed, std::string(words)};
   return {ErrorCode::malformed, fmt::format("a frame of {} bytes; from 1 to {} are allowed here", length, limit)};
@@ -36,7 +37,7 @@ std::size_t begin_frame(Bytes& out) {
 void finish_frame(Bytes& out, std::size_t at) {
   const std::size_t length = out.size() - at - length_bytes;
   ensure(length > 0 && length <= frame_max, "a frame of 0 or too many bytes");
-  for (std::size_t i = 0; i < length_bytes; ++i) out[at + i] = static_cast<char>(length >> (8 * (3 - i)));
+  (void)Cursor{out.data() + at}.big_endian(static_cast<std::uint32_t>(length));
 }
 
 void FrameReader::feed(BytesView bytes) {
@@ -53,7 +54,7 @@ void FrameReader::feed(BytesView bytes) {
 }
 
 Result<std::optional<BytesView>> FrameReader::next() {
-  const BytesView waiting = BytesView(buffer_).substr(at_);
+  const BytesView waiting(buffer_.data() + at_, buffered());
   if (waiting.size() < length_bytes) return std::nullopt;
   const auto length = detail::load_big_endian<std::uint32_t>(waiting.data());
   if (length == 0 || length > limit_) return std::unexpected(no_frame(waiting, length, limit_));
@@ -66,7 +67,7 @@ Result<std::optional<BytesView>> FrameReader::next() {
     return std::nullopt;
   }
   at_ += length_bytes + length;
-  return waiting.substr(length_bytes, length);
+  return BytesView(waiting.data() + length_bytes, length);
 }
 
 }  // namespace starling::wire

@@ -33,13 +33,11 @@ std::string versions_of(const Hello& hello) {
 
 Bytes encode(const Hello& hello) {
   Bytes out;
-  BytesSink sink(out);
-  Writer writer(sink, hello.newest);
-  writer.pack_array(hello.newest == 1 ? first_hello_items : hello_items);
-  pack_str(writer, magic);
-  write(writer, hello.newest);
-  if (hello.newest > 1) write(writer, hello.oldest);
-  write_all(writer, who(hello));
+  append_written(out, [&](auto to) {
+    to = to.array(hello.newest == 1 ? first_hello_items : hello_items);
+    to = to.str_head(magic.size()).raw(magic).natural(hello.newest);
+    return write_all(hello.newest > 1 ? to.natural(hello.oldest) : to, who(hello), hello.newest);
+  });
   return out;
 }
 

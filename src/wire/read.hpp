@@ -22,7 +22,8 @@ struct FieldReader : Reader {
   Version version;
 };
 
-void read(FieldReader& reader, Address& address);
+[[gnu::noinline]] void read(FieldReader& reader, Address& address);
+[[gnu::noinline]] void read(FieldReader& reader, Bytes& bytes);
 
 inline void read(FieldReader& reader, bool& value) { value = reader.boolean(); }
 template <std::unsigned_integral Uint>
@@ -42,7 +43,6 @@ requires std::is_enum_v<Enum>
 void read(FieldReader& reader, Enum& value) {
   value = static_cast<Enum>(reader.natural(static_cast<std::uint64_t>(last_of<Enum>())));
 }
-inline void read(FieldReader& reader, Bytes& bytes) { bytes = reader.bytes(); }
 inline void read(FieldReader& reader, Secret& secret) {
   const BytesView bytes = reader.bytes();
   if (bytes.size() != secret.size()) return reader.fail();
@@ -64,9 +64,17 @@ void read_all(FieldReader& reader, std::tuple<Field...> values) {
 }
 
 template <Struct T>
-void read(FieldReader& reader, T& value) {
+[[gnu::noinline]] void read(FieldReader& reader, T& value) {
   const auto values = fields(value);
   if (reader.array() != count_fields(values, reader.version)) return reader.fail();
+  read_all(reader, values);
+}
+
+/// Each message is one flat function, in which the tuple of its fields costs nothing.
+template <Struct T>
+[[gnu::noinline, gnu::flatten]] void read_numbered(FieldReader& reader, T& value, std::size_t count) {
+  const auto values = fields(value);
+  if (count != count_fields(values, reader.version) || reader.version < kind(Type<T>{}).since) return reader.fail();
   read_all(reader, values);
 }
 
@@ -79,9 +87,7 @@ void read(FieldReader& reader, std::variant<T...>& one) {
     std::array<Read, 1 + std::max({kind(Type<T>{}).number...})> all{};
     ((all[kind(Type<T>{}).number] =
           [](FieldReader& from, std::variant<T...>& into, std::size_t count) {
-            const auto values = fields(into.template emplace<T>());
-            if (count != count_fields(values, from.version) || from.version < kind(Type<T>{}).since) return from.fail();
-            read_all(from, values);
+            read_numbered(from, into.template emplace<T>(), count);
           }),
      ...);
     return all;
@@ -94,15 +100,24 @@ void read(FieldReader& reader, std::variant<T...>& one) {
 }
 
 template <class T>
+[[gnu::noinline]] void read_present(FieldReader& reader, std::optional<T>& value) {
+  read(reader, value.emplace(T{}));
+}
+
+template <class T>
 void read(FieldReader& reader, std::optional<T>& value) {
-  if (!reader.nil()) read(reader, value.emplace(T{}));
+  if (!reader.nil()) read_present(reader, value);
+}
+
+template <class T>
+[[gnu::noinline]] void read_items(FieldReader& reader, std::vector<T>& items, std::size_t count) {
+  // The count is the sender's claim: memory follows what has really been read.
+  for (std::size_t i = 0; i < count && reader.ok(); ++i) read(reader, items.emplace_back());
 }
 
 template <class T>
 void read(FieldReader& reader, std::vector<T>& items) {
-  const std::size_t count = reader.array();
-  // The count is the sender's claim: memory follows what has really been read.
-  for (std::size_t i = 0; i < count && reader.ok(); ++i) read(reader, items.emplace_back());
+  if (const std::size_t count = reader.array(); count > 0) read_items(reader, items, count);
 }
 
 }  // namespace starling::wire

@@ -78,8 +78,8 @@ Bytes refusal(Speaker speaker, BytesView words) {
   BytesSink sink(out);
   Packer packer(sink);
   packer.pack_array(4);
-  packer.pack_uint8(1);
-  packer.pack_uint8(0);
+  packer.pack_uint64(1);
+  packer.pack_uint64(0);
   pack_str(packer, fmt::format("UNSUPPORTED {}", words));
   packer.pack_nil();
   return out;

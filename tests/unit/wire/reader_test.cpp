@@ -112,3 +112,48 @@ TEST_CASE("five million nested arrays are skipped without a stack") {
   CHECK(reader.skip().size() == bytes.size());
   CHECK(reader.finished());
 }
+
+TEST_CASE("the packer writes the bytes of msgpack-c at every change of width") {
+  for (const unsigned bits : {0U, 4U, 5U, 7U, 8U, 16U, 32U, 63U}) {
+    for (const std::uint64_t number : {(std::uint64_t{1} << bits) - 1, std::uint64_t{1} << bits}) {
+      CAPTURE(number);
+      const auto count = static_cast<std::uint32_t>(number);
+      const auto size = std::min(count, 70'000U);
+      const Bytes text(size, 'x');
+      msgpack::sbuffer expected;
+      msgpack::packer<msgpack::sbuffer> reference(expected);
+      reference.pack(number).pack_array(count).pack_map(count).pack_nil().pack(number % 2 == 0);
+      reference.pack(text).pack_bin(size).pack_bin_body(text.data(), size);
+      for (const std::size_t capacity : {std::size_t{0}, expected.size(), 2 * expected.size()}) {
+        Bytes out;
+        out.reserve(capacity);
+        BytesSink sink(out);
+        Packer packer(sink);
+        packer.pack(number).pack_array(count).pack_map(count).pack_nil().pack(number % 2 == 0);
+        pack_str(packer, text);
+        pack_bin(packer, text);
+        CHECK((out == BytesView(expected.data(), expected.size())));
+      }
+    }
+  }
+}
+
+TEST_CASE("each marker is read as its own kind and as no other") {
+  for (unsigned marker = 0; marker < 256; ++marker) {
+    CAPTURE(marker);
+    const Bytes bytes = static_cast<char>(marker) + Bytes(40, '\0');
+    const Head head = read_head(bytes);
+    const auto check = [&](Kind kind, auto take) {
+      Reader reader(bytes);
+      const std::uint64_t number = take(reader);
+      CHECK(reader.ok() == (head.kind == kind));
+      CHECK(number == (reader.ok() ? head.number : 0));
+      CHECK(reader.rest().size() == (reader.ok() ? bytes.size() - head.own_bytes() : 0));
+    };
+    check(Kind::natural, [](Reader& reader) { return reader.natural(); });
+    check(Kind::boolean, [](Reader& reader) { return reader.boolean(); });
+    check(Kind::bytes, [](Reader& reader) { return reader.bytes().size(); });
+    check(Kind::array, [](Reader& reader) { return reader.array(); });
+    check(Kind::map, [](Reader& reader) { return reader.map(); });
+  }
+}
