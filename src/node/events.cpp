@@ -64,6 +64,11 @@ bool EventDispatch::is_held_back(Event& event) const {
 template <class Event>
 void EventDispatch::admit(Event&& event) const {
   if (!rooms.cluster || !must_wait(event, rooms.cluster->flow, now, out)) return begin(std::move(event));
+  wait_at_gate(std::move(event));
+}
+
+template <class Event>
+void EventDispatch::wait_at_gate(Event&& event) const {
   const auto resume = [&node = rooms](Event&& held, Instant later, port::Outbox& effects) {
     EventDispatch{node, later, effects}.begin(std::move(held));
   };
@@ -71,13 +76,14 @@ void EventDispatch::admit(Event&& event) const {
 }
 
 void EventDispatch::operator()(port::MessageArrived&& event) {
-  if (event.from == rooms.boot.node && rooms.cluster) {  // see Outbox::send_locally()
-    Cluster& cluster = *rooms.cluster;
-    if (auto* outcome = std::get_if<wire::AtomicOutcome>(&event.message))
-      return cluster.coordinator.on_message(event.from, std::move(*outcome), cluster.view(now), out);
-    return cluster.atomic.on_message(event.from, std::move(event.message), cluster.view(now), out);
-  }
-  if (!is_held_back(event)) admit(std::move(event));
+  if (event.from == rooms.boot.node && rooms.cluster) return on_local(*rooms.cluster, std::move(event));
+  if (!ChunkPacer::may_hold(event) || !is_held_back(event)) admit(std::move(event));
+}
+
+void EventDispatch::on_local(Cluster& cluster, port::MessageArrived&& event) const {
+  if (auto* outcome = std::get_if<wire::AtomicOutcome>(&event.message))
+    return cluster.coordinator.on_message(event.from, std::move(*outcome), cluster.view(now), out);
+  cluster.atomic.on_message(event.from, std::move(event.message), cluster.view(now), out);
 }
 
 void EventDispatch::begin(port::MessageArrived&& event) const {
@@ -125,9 +131,11 @@ void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
 }
 
 void EventDispatch::operator()(port::StorageAnswered&& event) {
-  const std::optional<Error> failed = !event.answer && event.answer.error().code == ErrorCode::storage_failed
-                                          ? std::optional(event.answer.error())
-                                          : std::nullopt;
+  if (!event.answer && event.answer.error().code == ErrorCode::storage_failed) return on_failed(std::move(event));
+  on_stored(std::move(event));
+}
+
+void EventDispatch::on_stored(port::StorageAnswered&& event) const {
   rooms.disk.on_stored(event.ticket, event.answer, rooms.tickets, now, out);
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
@@ -143,9 +151,13 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
     rooms.founding.on_stored(event.ticket, event.answer, now, out);
   else if (rooms.cluster)
     on_stored(*rooms.cluster, event.ticket, std::move(event.answer));
-  if (!failed) return;
-  out.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, failed->message);
-  rooms.halt("storage failed, and the outcome of the last writes is unknown until a restart: " + failed->message +
+}
+
+void EventDispatch::on_failed(port::StorageAnswered&& event) const {
+  const std::string cause = event.answer.error().message;
+  on_stored(std::move(event));
+  out.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, cause);
+  rooms.halt("storage failed, and the outcome of the last writes is unknown until a restart: " + cause +
                  ". Check the disk, then start the node again",
              out);
 }
@@ -163,7 +175,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     case port::Room::coordinator:
       return cluster.coordinator.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
     case port::Room::replica:
-      return cluster.replica.on_storage(ticket.number, std::move(answer), cluster.view(now).ring, now, out);
+      return cluster.replica.on_storage(ticket.number, std::move(answer), cluster.ring(), now, out);
     case port::Room::atomic: return cluster.atomic.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
     case port::Room::handoff: return cluster.handoff.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_storage(ticket, std::move(answer), cluster.view(now), out);

@@ -23,7 +23,7 @@ struct InquiryDispatch {
       if (request.hidden && request.r.kind == QuorumLevel::Kind::all) rooms.troubles.exclude(client);
     coordinator::Coordinator& coordinator = rooms.cluster->coordinator;
     const port::View view = rooms.cluster->serving(now);
-    if constexpr (requires { coordinator.on_client(client, request, wall, view, out); })
+    if constexpr (requires { coordinator.on_client(client, std::forward<Request>(request), wall, view, out); })
       coordinator.on_client(client, std::forward<Request>(request), wall, view, out);
     else
       coordinator.on_client(client, std::forward<Request>(request), view, out);

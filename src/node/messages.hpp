@@ -191,12 +191,12 @@ struct ClusterMessages : CommonMessages {
   }
 
   template <class Request>
-  void serve(Request request) {
+  void serve(Request&& request) {
     const Epoch epoch = request.epoch;
-    const auto view = nobody_waits(request) ? cluster.view(now) : cluster.serving(now);
+    if (!nobody_waits(request)) cluster.served_at = now;
     if constexpr (requires { request.key; })
       if (!nobody_waits(request)) rooms.chunk_pace.on_served(ring::classify(request.key), now);
-    const auto sender = cluster.replica.on_message(from, std::move(request), view.ring, now, out);
+    const auto sender = cluster.replica.on_message(from, std::forward<Request>(request), cluster.ring(), now, out);
     if (sender == replica::SenderRing::newer) cluster.book.on_epoch_seen(from, epoch, now, out);
   }
 
@@ -204,8 +204,8 @@ struct ClusterMessages : CommonMessages {
   void heed(const std::optional<Error>& error);
 
   template <class Reply>
-  void coordinate(Reply reply) {
-    cluster.coordinator.on_message(from, std::move(reply), cluster.view(now), out);
+  void coordinate(Reply&& reply) {
+    cluster.coordinator.on_message(from, std::forward<Reply>(reply), cluster.view(now), out);
   }
 
   template <class Message>

@@ -1,11 +1,74 @@
 #include "node/node.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "node/events.hpp"
 #include "node/rooms.hpp"
 
 namespace starling::node {
+
+namespace {
+
+/// Steps through the events of one instant.
+///
+/// A run of routine events shares one Rooms::see_to_requests(). No routine event depends on that call, and it comes
+/// before any other event. Flow control accounts for each event at once: otherwise a whole batch of writes would pass a
+/// gate that the first of them has filled.
+class EventBatch {
+ public:
+  EventBatch(Rooms& rooms, Instant now, port::Outbox& out)
+      : rooms_(rooms), now_(now), out_(out), heeded_(out.effects().size()) {}
+
+  void run(std::span<port::Event> events) {
+    for (port::Event& event : events) {
+      react(std::move(event));
+      while (rooms_.cluster && (rooms_.cluster->flow.has_refused_read() || out_.has_local())) react_to_own_event();
+    }
+    end_routine();
+  }
+
+ private:
+  [[gnu::always_inline]] void react(port::Event&& event) {
+    const bool routine = rooms_.life == Rooms::Life::ready && is_routine(event);
+    if (!routine) end_routine();
+    if (rooms_.life == Rooms::Life::halted) return;
+    const std::size_t first = out_.effects().size();
+    rooms_.update_time(now_, out_);
+    std::visit(EventDispatch{rooms_, now_, out_}, std::move(event));
+    const auto& cluster = rooms_.cluster;
+    if (cluster && out_.effects().size() > first) cluster->flow.account(first, rooms_.membership, now_, out_);
+    const bool has_resumed = cluster && cluster->flow.may_advance() && cluster->flow.advance(cluster->view(now_), out_);
+    if (routine && !has_resumed) {
+      in_routine_ = true;
+      return;
+    }
+    end_routine();
+    rooms_.after_step(heeded_, now_, out_);
+    heeded_ = out_.effects().size();
+  }
+
+  [[gnu::noinline]] void react_to_own_event() {
+    flow::Control& flow = rooms_.cluster->flow;
+    react(flow.has_refused_read() ? port::Event(flow.take_refused_read())
+                                  : port::Event(port::MessageArrived{rooms_.boot.node, out_.take_local()}));
+  }
+
+  void end_routine() {
+    if (!std::exchange(in_routine_, false)) return;
+    rooms_.see_to_requests(heeded_, now_, out_);
+    ensure(rooms_.life == Rooms::Life::ready, "a routine event does not halt the node");
+    heeded_ = out_.effects().size();
+  }
+
+  Rooms& rooms_;
+  const Instant now_;
+  port::Outbox& out_;
+  std::size_t heeded_;  ///< the effects that the rooms have looked at
+  bool in_routine_{};
+};
+
+}  // namespace
 
 Node::Node(Config config, storage::BootRecord boot, Random random, port::SecretSource secrets)
     : rooms_(std::make_unique<Rooms>(std::move(config), std::move(boot), random, std::move(secrets))) {}
@@ -97,31 +160,8 @@ std::string Node::older_member(wire::Version version) const {
   return {};
 }
 
-void Node::step(port::Event&& event, Instant now, port::Outbox& out) {
-  react(std::move(event), now, out);
-  while (rooms_->cluster) {
-    if (rooms_->cluster->flow.has_refused_read())
-      react(rooms_->cluster->flow.take_refused_read(), now, out);
-    else if (out.has_local())
-      react(port::MessageArrived{rooms_->boot.node, out.take_local()}, now, out);
-    else
-      break;
-  }
-}
-
-void Node::react(port::Event&& event, Instant now, port::Outbox& out) {
-  if (rooms_->life == Rooms::Life::halted) return;
-  const std::size_t effects_before = out.effects().size();
-  const bool routine = rooms_->life == Rooms::Life::ready && is_routine(event);
-  rooms_->update_time(now, out);
-  std::visit(EventDispatch{*rooms_, now, out}, std::move(event));
-  const auto& cluster = rooms_->cluster;
-  if (cluster) cluster->flow.account(effects_before, rooms_->membership, now, out);
-  const bool has_resumed = cluster && cluster->flow.may_advance() && cluster->flow.advance(cluster->view(now), out);
-  if (routine && !has_resumed)
-    rooms_->see_to_requests(effects_before, now, out);
-  else
-    rooms_->after_step(effects_before, now, out);
+void Node::step(std::span<port::Event> events, Instant now, port::Outbox& out) {
+  EventBatch(*rooms_, now, out).run(events);
 }
 
 void Node::step(const AddressChanged& event, Instant now, port::Outbox& out) {

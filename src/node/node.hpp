@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 
 #include "base/random.hpp"
@@ -38,7 +39,9 @@ class Node {
 
   /// Once, before the first step: arms the first timers.
   void start(Instant now, port::Outbox& out);
-  void step(port::Event&& event, Instant now, port::Outbox& out);
+  /// Steps through events that are ready at one instant, in order, and takes their contents.
+  void step(std::span<port::Event> events, Instant now, port::Outbox& out);
+  void step(port::Event&& event, Instant now, port::Outbox& out) { step(std::span(&event, 1), now, out); }
   void step(const ConfigChanged& event, Instant now, port::Outbox& out);
   void step(const AddressChanged& event, Instant now, port::Outbox& out);
   /// Sets the reading of this machine's wall clock for the following steps. Take it together with their `now`.
@@ -73,8 +76,6 @@ class Node {
   std::string older_member(wire::Version version) const;
 
  private:
-  void react(port::Event&& event, Instant now, port::Outbox& out);
-
   std::unique_ptr<Rooms> rooms_;
 };
 

@@ -15,9 +15,9 @@ constexpr std::uint64_t asker_mark(Room room) { return std::uint64_t{0xff} - sta
 constexpr std::uint64_t first_request(Room room, std::uint64_t random) { return asker_mark(room) << 56 | random >> 9; }
 
 constexpr Room asker_of(wire::RequestId request) {
-  for (const Room room : {Room::handoff, Room::repair, Room::transfer, Room::atomic})
-    if (request.value >> 56 == asker_mark(room)) return room;
-  return Room::coordinator;
+  const auto room = static_cast<Room>(0xff - (request.value >> 56));
+  const bool tags = room == Room::handoff || room == Room::repair || room == Room::transfer || room == Room::atomic;
+  return tags ? room : Room::coordinator;
 }
 
 }  // namespace starling::port

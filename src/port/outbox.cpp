@@ -11,13 +11,20 @@ Effect::~Effect() = default;
 
 void Outbox::add(Effect effect) { effects_.push_back(std::move(effect)); }
 
-void Outbox::send(NodeId to, wire::Message message) { add(SendMessage{to, std::move(message)}); }
-void Outbox::store(Ticket ticket, storage::Command command) { add(Store{ticket, std::move(command)}); }
-void Outbox::answer(ClientToken token, ClientReply reply) { add(AnswerClient{token, std::move(reply)}); }
+// With its deadline left to the default, GCC would first fill the whole of a SendMessage with zeros.
+void Outbox::send(NodeId to, wire::Message message) {
+  effects_.emplace_back(std::in_place_type<SendMessage>, to, std::move(message), Instant());
+}
+void Outbox::store(Ticket ticket, storage::Command command) {
+  effects_.emplace_back(std::in_place_type<Store>, ticket, std::move(command));
+}
+void Outbox::answer(ClientToken token, ClientReply reply) {
+  effects_.emplace_back(std::in_place_type<AnswerClient>, token, std::move(reply));
+}
 
 template <OneOf<wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply> Message>
 void Outbox::send(NodeId to, Message&& message) {
-  effects_.emplace_back(std::in_place_type<SendMessage>, to, std::forward<Message>(message));
+  effects_.emplace_back(std::in_place_type<SendMessage>, to, std::forward<Message>(message), Instant());
 }
 template void Outbox::send(NodeId, wire::ReadRequest&&);
 template void Outbox::send(NodeId, wire::ReadReply&&);

@@ -73,7 +73,7 @@ struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce
 template <class T, class... Kinds>
 concept OneOf = (std::same_as<T, Kinds> || ...);
 
-/// Where a step leaves its effects, in order. The driver drains it after each step.
+/// Where a step leaves its effects, in order. The driver drains it after each batch of events.
 class Outbox {
  public:
   void send(NodeId to, wire::Message message);

@@ -199,7 +199,7 @@ void Driver::step_all() {
   const Instant now = loop_.now();
   freed_memory_.update(gateway_.budget.used > gateway_.budget.limit / 2, now);
   node_.set_wall_time(loop_.wall_lately());
-  for (port::Event& event : stepping_) node_.step(std::move(event), now, outbox_);
+  node_.step(stepping_, now, outbox_);
   stepping_.clear();
   if (users_.update()) clients_.recheck();
   for (port::Effect& effect : outbox_.effects()) std::visit([this](auto& one) { carry_out(one); }, effect);

@@ -168,8 +168,10 @@ void Disk::answer(std::vector<port::Ticket> tickets, std::vector<Result<storage:
       reading_until_ = std::max(reading_until_, agenda_.now()) + time_at(speed_.read_rate, 1);
       agenda_.at(reading_until_, [this, life, ticket = tickets[i], row = std::move(answers[i])]() mutable {
         if (life == life_) on_answered(ticket, std::move(row));
+        after_answers();
       });
     }
+    after_answers();
   });
 }
 

@@ -98,6 +98,8 @@ class Disk {
   DiskSpeed& speed() { return speed_; }
 
   Answered on_answered;
+  /// Follows the answers that come together.
+  std::function<void()> after_answers = [] {};
   /// Housekeeping failed: the process must end.
   std::function<void(Error)> on_broken;
   Committed on_committed;

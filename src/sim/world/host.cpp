@@ -56,8 +56,9 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
     return up() ? node_->older_member(feature.since.protocol) : "";
   };
   disk_.on_answered = [this](port::Ticket ticket, Result<storage::Answer> answer) {
-    receive(port::StorageAnswered{ticket, std::move(answer)});
+    stored_.emplace_back(port::StorageAnswered{ticket, std::move(answer)});
   };
+  disk_.after_answers = [this] { receive_all(std::exchange(stored_, {})); };
   disk_.on_broken = [this](Error error) {
     port::Outbox out;
     out.add(port::Halt{.failed = true, .why = std::move(error.message)});
@@ -128,11 +129,7 @@ void Host::ask_to_stop() {
 
 void Host::thaw() {
   frozen_ = false;
-  while (!kept_.empty() && !frozen_ && up()) {
-    port::Event event = std::move(kept_.front());
-    kept_.pop_front();
-    step(std::move(event));
-  }
+  step_all(std::exchange(kept_, {}));
 }
 
 void Host::ask(port::ClientRequest request, Answered answered) {
@@ -148,6 +145,11 @@ void Host::receive(port::Event event) {
   if (loop_unit_ == Duration()) return step(std::move(event));
   queued_.emplace_back(agenda_.now(), std::move(event));
   if (!is_busy_) take_queued();
+}
+
+void Host::receive_all(std::vector<port::Event> events) {
+  if (up() && !frozen_ && loop_unit_ == Duration()) return step_all(std::move(events));
+  Endpoint::receive_all(std::move(events));
 }
 
 void Host::take_queued() {
@@ -167,17 +169,30 @@ std::optional<Instant> Host::told_of(Epoch epoch) const {
   return found == told_of_.end() ? std::nullopt : std::optional(found->second);
 }
 
-void Host::step(port::Event event) {
+bool Host::record(const port::Event& event) {
   const auto* arrived = std::get_if<port::MessageArrived>(&event);
-  if (arrived != nullptr && misses && misses(arrived->message)) return;
+  if (arrived != nullptr && misses && misses(arrived->message)) return false;
   if (const auto* told = arrived && ready_ ? std::get_if<wire::RingIs>(&arrived->message) : nullptr)
     if (const auto ring = ring::decode_ring(told->ring); ring && !told_of(ring->epoch()))
       told_of_[ring->epoch()] = agenda_.now();
   trace_.mix(agenda_.now(), index_, event);
+  return true;
+}
+
+void Host::step(port::Event event) {
+  if (record(event)) step_recorded({&event, 1});
+}
+
+void Host::step_all(std::vector<port::Event> events) {
+  std::erase_if(events, [this](const port::Event& event) { return !record(event); });
+  if (!events.empty()) step_recorded(events);
+}
+
+void Host::step_recorded(std::span<port::Event> events) {
   port::Outbox out;
   node_->set_wall_time(clock_.wall());
-  node_->step(std::move(event), clock_.now(), out);
-  ++loop_units_;
+  node_->step(events, clock_.now(), out);
+  loop_units_ += events.size();
   for (const auto& effect : out.effects())
     if (std::holds_alternative<port::SendMessage>(effect) || std::holds_alternative<port::Store>(effect))
       loop_units_ += 4;

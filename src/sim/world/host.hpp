@@ -109,9 +109,15 @@ class Host final : public Endpoint {
 
   wire::Hello hello() const override { return hello_; }
   void receive(port::Event event) override;
+  /// Steps them as one batch, unless the loop has a rate.
+  void receive_all(std::vector<port::Event> events) override;
 
  private:
+  /// Records an event that the node is about to get. Returns false if the node misses it.
+  bool record(const port::Event& event);
   void step(port::Event event);
+  void step_all(std::vector<port::Event> events);
+  void step_recorded(std::span<port::Event> events);
   void take_queued();
   void carry_out(port::Outbox& out);
   void arm(port::Ticket ticket, Instant at);
@@ -133,7 +139,8 @@ class Host final : public Endpoint {
   bool frozen_{};
   bool failed_to_open_{};
   bool release_pinned_{};
-  std::deque<port::Event> kept_;
+  std::vector<port::Event> kept_;
+  std::vector<port::Event> stored_;  ///< the answers that the disk is just giving
   Duration loop_unit_{};
   std::uint64_t loop_units_{};
   bool is_busy_{};

@@ -144,17 +144,8 @@ void Network::tell(Desk& desk, port::Event event) {
   desk.events.push_back(std::move(event));
   if (desk.events.size() == 1)
     agenda_.after(0ns, [this, &desk, life = desk.life] {
-      if (life == desk.life) tell_all(desk);
+      if (life == desk.life) desk.endpoint.receive_all(std::exchange(desk.events, {}));
     });
-}
-
-void Network::tell_all(Desk& desk) {
-  // The process may end in any of these steps, and all of them are gone then.
-  while (!desk.events.empty()) {
-    port::Event event = std::move(desk.events.front());
-    desk.events.pop_front();
-    desk.endpoint.receive(std::move(event));
-  }
 }
 
 void Network::release(Desk& desk, NodeId about) {

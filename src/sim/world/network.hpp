@@ -25,6 +25,10 @@ class Endpoint {
   virtual bool frozen() const { return false; }
   virtual wire::Hello hello() const = 0;
   virtual void receive(port::Event event) = 0;
+  /// Takes events that have arrived together.
+  virtual void receive_all(std::vector<port::Event> events) {
+    for (port::Event& event : events) receive(std::move(event));
+  }
 };
 
 /// Datagrams that are lost, doubled, damaged and overtaken; and for each process the links that it has in production
@@ -83,7 +87,7 @@ class Network final : private Machines {
     ClusterId cluster;                    ///< that they know of
     std::uint64_t life{};
     std::uint64_t bytes_sent{};
-    std::deque<port::Event> events;                  ///< to be told at once, but never from within a step of the node
+    std::vector<port::Event> events;                 ///< to be told at once, but never from within a step of the node
     std::map<NodeId, std::deque<port::Event>> held;  ///< of nodes from which the way is clogged
   };
 
@@ -98,7 +102,6 @@ class Network final : private Machines {
   links::Links& links_of(HostIndex host);
   void tick_later(HostIndex host, Duration after);
   void tell(Desk& desk, port::Event event);
-  void tell_all(Desk& desk);
   void release(Desk& desk, NodeId about);
   bool is_clogged(NodeId from, HostIndex to) const;
   std::optional<HostIndex> listener(Address address) const;

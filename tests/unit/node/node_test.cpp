@@ -213,3 +213,45 @@ TEST_CASE("the actors of a directory that was moved in good order are doubted if
   CHECK(driven.last<port::JoinedCluster>() != nullptr);
   CHECK(driven.doubts() == 1);
 }
+
+TEST_CASE("a batch has the effects of its events one by one, and a status in it knows of the failures before it") {
+  const auto run = [](bool together) {
+    Driven driven(InitMode::automatic);
+    driven.store_all();
+    std::vector<port::Event> events;
+    for (std::uint64_t client = 10; client < 13; ++client) {
+      driven.ask(get);
+      events.emplace_back(
+          port::StorageAnswered{driven.last<port::Store>()->ticket, fail(ErrorCode::overloaded, "the disk is busy")});
+      events.emplace_back(port::ClientAsked{{client}, get, {}});
+      events.emplace_back(port::ClientAsked{{10 + client}, port::StatusRequest{}, {}});
+    }
+    driven.out.clear();
+    if (together)
+      driven.node.step(events, {}, driven.out);
+    else
+      for (port::Event& event : events) driven.node.step(std::move(event), {}, driven.out);
+    std::string seen;
+    for (const port::Effect& effect : driven.out.effects()) {
+      seen += std::to_string(effect.index()) + "\n";
+      const auto* answer = std::get_if<port::AnswerClient>(&effect);
+      if (const auto* status = answer ? std::get_if<port::StatusReply>(&answer->reply) : nullptr)
+        for (const port::Problem& problem : status->problems) seen += problem.what;
+    }
+    return seen;
+  };
+  const std::string together = run(true);
+  CHECK(together.contains("3 requests"));
+  CHECK(together == run(false));
+}
+
+TEST_CASE("the events of a batch after a halt have no effect") {
+  Driven driven(InitMode::automatic);
+  driven.store_all();
+  std::vector<port::Event> events{port::ClientAsked{{1}, get, {}},
+                                  port::StorageAnswered{{port::Room::node, 0}, fail(ErrorCode::storage_failed, "EIO")},
+                                  port::ClientAsked{{2}, port::InfoRequest{}, {}}};
+  driven.node.step(events, {}, driven.out);
+  CHECK(driven.last<port::Halt>() != nullptr);
+  CHECK(driven.last<port::AnswerClient>() == nullptr);
+}
