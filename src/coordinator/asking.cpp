@@ -4,6 +4,22 @@
 
 namespace starling::coordinator {
 
+std::uint32_t Asking::first(std::uint32_t count, const Step& step) {
+  Quorum votes = quorum_;
+  std::uint32_t places = 0;
+  for (std::uint32_t place = 0; count > 0; ++place) {
+    if (place == replicas_.size()) return 0;
+    if (step.reachable(replicas_[place])) {
+      places |= Quorum::bit(place);
+      --count;
+    } else {
+      votes.no(place);
+    }
+  }
+  quorum_ = votes;
+  return asked_ = places;
+}
+
 std::optional<std::uint32_t> Asking::next(const Step& step) {
   for (std::uint32_t place = 0; place < replicas_.size(); ++place) {
     if ((asked_ >> place & 1) != 0 || quorum_.voted(place)) continue;

@@ -18,6 +18,9 @@ class Asking {
 
   const ReplicaSet& replicas() const { return replicas_; }
   std::uint32_t needed() const { return quorum_.needed(); }
+  /// Acts as the first `count` calls of next(), and returns a bit for each place. Returns 0 and changes nothing if too
+  /// few replicas are reachable.
+  std::uint32_t first(std::uint32_t count, const Step& step);
   /// Which replica to ask next, if one is left.
   std::optional<std::uint32_t> next(const Step& step);
   /// Returns the place that next() would return now.

@@ -49,7 +49,7 @@ void Coordinator::on_client(port::ClientToken client, port::BackupGetRequest req
   if (!deadline) return;
   const PartitionId partition = view.ring.partition_of(request.key.token);
   request.r = level_or(request.r, level_before_restore(partition, state_->config, view, state_->self));
-  GetRequest get(client, Read(std::move(request.key), request.r), GetRequest::Reply::state);
+  GetRequest get(client, std::move(request.key), request.r, GetRequest::Reply::state);
   state_->requests.start(std::move(get), bytes, *deadline, view, out);
 }
 

@@ -59,7 +59,7 @@ Coordinator::~Coordinator() = default;
 Coordinator::Coordinator(Coordinator&&) noexcept = default;
 Coordinator& Coordinator::operator=(Coordinator&&) noexcept = default;
 
-void Coordinator::on_client(port::ClientToken client, port::GetRequest request, const View& view, port::Outbox& out) {
+void Coordinator::on_client(port::ClientToken client, port::GetRequest&& request, const View& view, port::Outbox& out) {
   const auto bytes = request.key.bytes.size();
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
   if (!deadline) return;
@@ -67,13 +67,14 @@ void Coordinator::on_client(port::ClientToken client, port::GetRequest request, 
   const auto standard = request.for_write
                             ? level_for_write(request.key, *request.for_write, state_->config, view, state_->self)
                             : defaults_for(request.key, view).r;
-  Read read(std::move(request.key), level_or(request.r, standard));
+  const auto r = level_or(request.r, standard);
   using enum GetRequest::Reply;
   const auto reply = request.hidden ? stored_values : request.trace ? traced_values : values;
-  state_->requests.start(GetRequest(client, std::move(read), reply), bytes, *deadline, view, out, request.trace);
+  const auto make = [&] { return Request(std::in_place_type<GetRequest>, client, std::move(request.key), r, reply); };
+  state_->requests.start_made(make, bytes, *deadline, view, out, request.trace);
 }
 
-void Coordinator::on_client(port::ClientToken client, port::PutRequest request, WallTime wall, const View& view,
+void Coordinator::on_client(port::ClientToken client, port::PutRequest&& request, WallTime wall, const View& view,
                             port::Outbox& out) {
   const auto bytes = bytes_of(request);
   const auto deadline = state_->admit(client, bytes, request.timeout, view.now, out);
@@ -119,7 +120,8 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest request, 
     const auto r = write.retry_age_ms ? level_before_retry(write, view, state_->self) : port::QuorumLevel{};
     start(InformedWrite(client, PlainPut{}, r, std::move(write), ttl_ms));
   } else {
-    start(state_->requests.write_request(client, std::move(write), view));
+    const auto make = [&] { return state_->requests.write_request(client, std::move(write), view); };
+    state_->requests.start_made(make, bytes, *deadline, view, out, request.trace);
   }
 }
 
@@ -238,10 +240,10 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
   state_->requests.start(PutRequest(sender, std::move(write)), bytes, deadline, view, out);
 }
 
-void Coordinator::on_message(NodeId from, wire::ReadReply reply, const View& view, port::Outbox& out) {
+void Coordinator::on_message(NodeId from, wire::ReadReply&& reply, const View& view, port::Outbox& out) {
   state_->requests.on_message(from, reply, view, out);
 }
-void Coordinator::on_message(NodeId from, wire::MergeReply reply, const View& view, port::Outbox& out) {
+void Coordinator::on_message(NodeId from, wire::MergeReply&& reply, const View& view, port::Outbox& out) {
   state_->requests.on_message(from, reply, view, out);
 }
 void Coordinator::on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out) {

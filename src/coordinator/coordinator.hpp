@@ -33,8 +33,8 @@ class Coordinator {
   Coordinator(Coordinator&&) noexcept;
   Coordinator& operator=(Coordinator&&) noexcept;
 
-  void on_client(port::ClientToken client, port::GetRequest request, const View& view, port::Outbox& out);
-  void on_client(port::ClientToken client, port::PutRequest request, WallTime wall, const View& view,
+  void on_client(port::ClientToken client, port::GetRequest&& request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::PutRequest&& request, WallTime wall, const View& view,
                  port::Outbox& out);
   void on_client(port::ClientToken client, port::TouchRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out);
@@ -55,8 +55,8 @@ class Coordinator {
   /// of its partition than ours is refused with `stale_ring`; fetching a newer ring is the node's affair.
   void on_forward(NodeId from, wire::ForwardWrite request, const View& view, port::Outbox& out);
 
-  void on_message(NodeId from, wire::ReadReply reply, const View& view, port::Outbox& out);
-  void on_message(NodeId from, wire::MergeReply reply, const View& view, port::Outbox& out);
+  void on_message(NodeId from, wire::ReadReply&& reply, const View& view, port::Outbox& out);
+  void on_message(NodeId from, wire::MergeReply&& reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::ScanReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::BucketSizesReply reply, const View& view, port::Outbox& out);
   void on_message(NodeId from, wire::AtomicOutcome reply, const View& view, port::Outbox& out);

@@ -11,13 +11,12 @@
 
 namespace starling::coordinator {
 
-Progress GetRequest::answer(Read::Outcome&& outcome, Step& step) {
-  if (!outcome) return read_.outdated() ? Progress::next_stage : Progress::waiting;
-  if (!*outcome) {
-    step.out.answer(client_, port::Failure{std::move(outcome->error()), {}});
+Progress GetRequest::finish(Result<causal::Object>&& outcome, Step& step) {
+  if (!outcome) {
+    step.out.answer(client_, port::Failure{std::move(outcome.error()), {}});
     return Progress::finished;
   }
-  causal::Object shown = causal::first_part(std::move(**outcome), shown_bytes_max);
+  causal::Object shown = causal::first_part(std::move(*outcome), shown_bytes_max);
   Bytes context = causal::seal_context(step.signing_secret(), read_.key().token, shown.context);
   if (planted(Bug::not_found_without_context) && !shown.live()) context.clear();
   if (reply_ == Reply::state) {

@@ -17,8 +17,8 @@ class GetRequest {
     stored_values,  ///< for port::GetRequest::hidden
     state,          ///< for a port::BackupGetRequest
   };
-  GetRequest(port::ClientToken client, Read&& read, Reply reply)
-      : client_(client), read_(std::move(read)), reply_(reply) {}
+  GetRequest(port::ClientToken client, ring::Key&& key, port::QuorumLevel r, Reply reply)
+      : client_(client), read_(std::move(key), r), reply_(reply) {}
 
   Progress begin(Step& step) { return answer(read_.begin(step), step); }
   Progress on_storage(Result<storage::Answer>&& got, Step& step) {
@@ -36,7 +36,11 @@ class GetRequest {
   void on_deadline(Step& step);
 
  private:
-  Progress answer(Read::Outcome&& outcome, Step& step);
+  Progress answer(Read::Outcome&& outcome, Step& step) {
+    if (outcome) return finish(*std::move(outcome), step);
+    return read_.outdated() ? Progress::next_stage : Progress::waiting;
+  }
+  Progress finish(Result<causal::Object>&& outcome, Step& step);
 
   port::ClientToken client_;
   Read read_;

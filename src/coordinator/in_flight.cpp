@@ -7,9 +7,10 @@
 
 namespace starling::coordinator {
 
-Request InFlight::write_request(Requester requester, Write write, const View& view) const {
+Request InFlight::write_request(Requester requester, Write&& write, const View& view) const {
   const bool is_hindered = view.has_slow_disk(self_) || (config_.disk_full && !write.tombstone);
-  if (view.ring.owns(issuer(), write.partition) && !is_hindered) return PutRequest(requester, std::move(write));
+  if (view.ring.owns(issuer(), write.partition) && !is_hindered)
+    return Request(std::in_place_type<PutRequest>, requester, std::move(write));
   return ForwardedWrite(requester, std::move(write));
 }
 
@@ -29,9 +30,11 @@ Result<void> InFlight::admit(std::size_t bytes, port::Outbox& out) const {
 
 void InFlight::start(Request&& request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
                      bool traced) {
-  const auto number = works_.emplace(std::move(request), bytes, view.now, deadline);
+  start_made([&] { return std::move(request); }, bytes, deadline, view, out, traced);
+}
+
+void InFlight::begin(std::uint64_t number, const View& view, port::Outbox& out, bool traced) {
   if (traced) works_.find(number)->trace = std::make_unique<Trace>(self_, view.now);
-  bytes_ += bytes;
   react(number, view, out, [](auto& begun, Step& step) { return begun.begin(step); });
 }
 
@@ -184,11 +187,9 @@ Progress InFlight::begin_next_stage(Work& work, Step& step) {
   return std::visit([&](auto& request) { return request.begin(step); }, work.request);
 }
 
-void InFlight::arm_timer(port::Outbox& out) {
-  const auto earliest = wakes_.earliest();
-  if (!earliest || (armed_ && *armed_ <= *earliest)) return;
-  armed_ = earliest;
-  out.arm({port::Room::coordinator, ++timer_}, *earliest);
+void InFlight::arm_at(Instant at, port::Outbox& out) {
+  armed_ = at;
+  out.arm({port::Room::coordinator, ++timer_}, at);
 }
 
 }  // namespace starling::coordinator

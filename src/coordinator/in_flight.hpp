@@ -42,7 +42,7 @@ class InFlight {
   void confirm_actors() { config_.may_issue = true; }
   void set_disk_full(bool full) { config_.disk_full = full; }
   /// Returns a put at this node if it is a replica whose disk can take the write, else a forwarded one.
-  Request write_request(Requester requester, Write write, const View& view) const;
+  Request write_request(Requester requester, Write&& write, const View& view) const;
 
   /// What `standard` means for a read.
   void read_at(port::QuorumLevel standard) { config_.read = standard; }
@@ -55,6 +55,12 @@ class InFlight {
   /// `traced`: the answer is to say what was done for the request.
   void start(Request&& request, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
              bool traced = false);
+  /// Starts the request that `make` returns, which is then constructed in its slot and not moved.
+  void start_made(const auto& make, std::size_t bytes, Instant deadline, const View& view, port::Outbox& out,
+                  bool traced) {
+    bytes_ += bytes;
+    begin(works_.emplace(make, bytes, view.now, deadline), view, out, traced);
+  }
 
   /// Takes what it needs out of the reply.
   template <class Reply>
@@ -85,8 +91,8 @@ class InFlight {
 
  private:
   struct Work {
-    Work(Request&& begun, std::size_t size, Instant now, Instant until)
-        : request(std::move(begun)), bytes(size), began(now), deadline(until), wake(until) {}
+    Work(const auto& make, std::size_t size, Instant now, Instant until)
+        : request(make()), bytes(size), began(now), deadline(until), wake(until) {}
 
     Request request;
     std::size_t bytes{};
@@ -128,6 +134,7 @@ class InFlight {
     if (pages_ahead_.has_due()) read_ahead(view, out);
     arm_timer(out);
   }
+  void begin(std::uint64_t number, const View& view, port::Outbox& out, bool traced);
   void settle(Work& work, Progress progress, Step& step);
   /// Looks at the effects that a reaction has added.
   void follow(Work& work, std::size_t first, const Step& step);
@@ -136,7 +143,10 @@ class InFlight {
   void let_listen(Work& work);
   Progress begin_next_stage(Work& work, Step& step);
   void wake(std::uint64_t number, const View& view, port::Outbox& out);
-  void arm_timer(port::Outbox& out);
+  void arm_timer(port::Outbox& out) {
+    if (const auto earliest = wakes_.earliest(); earliest && (!armed_ || *earliest < *armed_)) arm_at(*earliest, out);
+  }
+  void arm_at(Instant at, port::Outbox& out);
 
   Config config_;
   NodeId self_;

@@ -37,11 +37,12 @@ bool all_bind_requests(const ReplicaSet& replicas, const Step& step) {
 }  // namespace
 
 /// Strictly, or with those that may stand in for the others.
-Result<void> PutRequest::enough(const Step& step) const {
+Result<void> PutRequest::enough(std::uint32_t reachable, const Step& step) const {
+  if (set_->acks.suffice(reachable)) return {};
   auto enough = enough_reachable(set_->replicas, set_->acks, step);
-  if (enough || !stand_ins_) return enough;
+  if (!stand_ins_) return enough;
   const auto others = stand_ins_->reachable(step);
-  auto places = reachable_places(set_->replicas, step);
+  auto places = reachable;
   std::uint32_t left = others;
   for (std::uint32_t place = 0; place < set_->replicas.size() && left > 0; ++place) {
     if ((places & Quorum::bit(place)) != 0) continue;
@@ -69,7 +70,8 @@ Progress PutRequest::begin(Step& step) {
   }
   if (write_.sloppy) stand_ins_.emplace(ring::stand_ins_of(step.view.ring, write_.partition));
   auto possible = choose_replicas(step);
-  if (possible) possible = enough(step);
+  const std::uint32_t reachable = possible ? reachable_places(set_->replicas, step) : 0;
+  if (possible) possible = enough(reachable, step);
   if (!possible && awaits_joiner(write_.partition, step)) {
     set_.reset();
     step.wake_after(step.config.ring_retry);
@@ -91,7 +93,7 @@ Progress PutRequest::begin(Step& step) {
     causal::bind_request(sibling, write_.context);
   // A touch reports the values that it found, however short their new life is.
   const std::uint64_t now = causal::is_touch(sibling) ? 0 : step.view.time.earliest.unix_ms;
-  hinted_ = unreachable(step);
+  hinted_ = unreachable(reachable);
   skip_lagging(step);
   std::erase_if(hinted_, [&](NodeId node) { return step.view.ring.is_fenced(node); });
   step.out.store(step.ticket(), storage::Put{.partition = write_.partition,
@@ -111,7 +113,7 @@ bool PutRequest::waits_at_gate(Step& step) {
   flow::Control* flow = step.view.flow;
   if (flow == nullptr) return false;
   const std::uint64_t work = flow::write_overhead + write_.value.size() + write_.base.size();
-  const auto suffice = [this](std::uint32_t places) { return !set_->acks.in_want(places); };
+  const auto suffice = [this](std::uint32_t places) { return set_->acks.suffice(places); };
   if (flow::Gate* gate = flow->closed_gate(set_->replicas.nodes(), suffice, step.view)) {
     set_.reset();
     step.wait_at(*gate, work);
@@ -138,10 +140,10 @@ void PutRequest::skip_lagging(const Step& step) {
   }
 }
 
-std::vector<NodeId> PutRequest::unreachable(const Step& step) const {
+std::vector<NodeId> PutRequest::unreachable(std::uint32_t reachable) const {
   std::vector<NodeId> nodes;
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place)
-    if (!step.reachable(set_->replicas[place])) nodes.push_back(set_->replicas[place]);
+    if ((reachable & Quorum::bit(place)) == 0) nodes.push_back(set_->replicas[place]);
   return nodes;
 }
 
@@ -211,16 +213,17 @@ void PutRequest::replicate_anew(Step& step) {
 /// To the chosen replicas that have not got it.
 void PutRequest::replicate(Step& step) {
   reservation_.release();
+  const std::uint32_t reachable = reachable_places(set_->replicas, step);
   for (std::uint32_t place = 0; place < set_->replicas.size(); ++place) {
     const NodeId node = set_->replicas[place];
+    const bool is_down = (reachable & Quorum::bit(place)) == 0;
     if (has_acked(node)) {
       set_->acks.yes(place);
     } else if (node == step.self) {
       if (committed_) step.out.store(step.ticket(), storage::Merge{write_.partition, write_.key, object_});
-    } else if (!step.reachable(node) && awaits_joiner(write_.partition, step) && !enough(step)) {
+    } else if (is_down && awaits_joiner(write_.partition, step) && !enough(reachable, step)) {
       retry_soon(step);
-    } else if (!step.reachable(node) || object_.size() > wire::object_bytes_max ||
-               (skipped_ & Quorum::bit(place)) != 0) {
+    } else if (is_down || object_.size() > wire::object_bytes_max || (skipped_ & Quorum::bit(place)) != 0) {
       set_->acks.no(place);  // what is too large for a message goes by a hint, in parts
     } else {
       step.out.send(node, wire::MergeRequest{.request = step.request(),

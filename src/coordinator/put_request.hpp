@@ -29,7 +29,7 @@ namespace starling::coordinator {
 /// strict one. It is not covered by R + W > N until they have delivered it.
 class PutRequest {
  public:
-  PutRequest(Requester requester, Write write) : requester_(requester), write_(std::move(write)) {}
+  PutRequest(Requester requester, Write&& write) : requester_(requester), write_(std::move(write)) {}
 
   Progress begin(Step& step);
   Progress on_storage(Result<storage::Answer>&& answer, Step& step);
@@ -41,7 +41,7 @@ class PutRequest {
   void on_deadline(Step& step);
 
  private:
-  Result<void> enough(const Step& step) const;
+  Result<void> enough(std::uint32_t reachable, const Step& step) const;
   Result<> choose_replicas(const Step& step);
   Progress on_unsynced(storage::UnsyncedPut&& put, Step& step);
   Progress on_merged(bool merged, Step& step);
@@ -59,7 +59,7 @@ class PutRequest {
   void answer_done(Step& step);
   bool waits_at_gate(Step& step);
   void skip_lagging(const Step& step);
-  std::vector<NodeId> unreachable(const Step& step) const;
+  std::vector<NodeId> unreachable(std::uint32_t reachable) const;
   void hint_those_without(Step& step);
   std::uint32_t kept_places() const;
   std::uint32_t hopeful_places() const;

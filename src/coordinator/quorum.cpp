@@ -15,7 +15,10 @@ std::uint32_t first_bits(std::uint32_t voters) { return static_cast<std::uint32_
 }  // namespace
 
 Quorum::Quorum(std::uint32_t voters, std::uint32_t needed)
-    : Quorum(voters, {first_bits(voters), needed}, {first_bits(voters), needed}) {}
+    : voters_(voters), first_{first_bits(voters), needed}, second_(first_) {
+  ensure(voters <= voters_max, "more voters than there are bits");
+  ensure(needed >= 1 && needed <= voters, "a quorum of nobody, or of more than there are");
+}
 
 Quorum::Quorum(std::uint32_t voters, Electorate first, Electorate second)
     : voters_(voters), first_(first), second_(second) {
@@ -39,8 +42,8 @@ bool Quorum::no(std::uint32_t voter) {
 }
 
 std::optional<Quorum::Electorate> Quorum::in_want(std::uint32_t voters) const {
-  for (const Electorate& list : {first_, second_})
-    if (count(voters & list.voters) < list.needed) return list;
+  if (!first_.is_met_by(voters)) return first_;
+  if (!second_.is_met_by(voters)) return second_;
   return std::nullopt;
 }
 

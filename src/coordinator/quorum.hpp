@@ -18,6 +18,12 @@ class Quorum {
   struct Electorate {
     std::uint32_t voters{};
     std::uint32_t needed{};
+
+    bool is_met_by(std::uint32_t some) const {
+      some &= voters;
+      for (std::uint32_t counted = 1; counted < needed; ++counted) some &= some - 1;
+      return some != 0;
+    }
   };
 
   /// One list.
@@ -36,10 +42,11 @@ class Quorum {
   bool won() const { return won_with(0); }
   bool lost() const { return lost_with(0); }
   /// The same, if others vouch for these voters.
-  bool won_with(std::uint32_t vouched) const { return !in_want(yes_ | vouched); }
-  bool lost_with(std::uint32_t vouched) const { return in_want(~no_ | vouched).has_value(); }
+  bool won_with(std::uint32_t vouched) const { return suffice(yes_ | vouched); }
+  bool lost_with(std::uint32_t vouched) const { return !suffice(~no_ | vouched); }
   bool all_voted() const { return count(yes_ | no_) == voters_; }
 
+  bool suffice(std::uint32_t voters) const { return first_.is_met_by(voters) && second_.is_met_by(voters); }
   /// The first list, if any, that these voters are too few of.
   std::optional<Electorate> in_want(std::uint32_t voters) const;
   /// What the first list needs.

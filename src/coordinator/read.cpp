@@ -1,6 +1,7 @@
 #include "coordinator/read.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 #include <variant>
 
@@ -45,13 +46,13 @@ Read::Outcome Read::begin(Step& step) {
   attempt_->version = ring.version(partition);
   attempt_->began = step.view.now;
   const OwnZone zone(ring, step.self);
-  for (std::uint32_t place = 0; place < replicas.size(); ++place)
+  for (std::uint32_t place = 0; zone.named() && place < replicas.size(); ++place)
     if (zone.is_remote(replicas[place])) attempt_->remote |= Quorum::bit(place);
-  if (auto enough = enough_reachable(replicas, attempt_->heard, step); !enough)
-    return std::unexpected(std::move(enough.error()));
-  attempt_->first = attempt_->full.peek(step).value();
-  for (std::uint32_t asked = 0; asked < attempt_->heard.needed(); ++asked)
-    ask(*attempt_->full.next(step), asked == 0 || is_retry_, step);
+  const std::uint32_t places = attempt_->full.first(attempt_->heard.needed(), step);
+  if (places == 0) return std::unexpected(enough_reachable(replicas, attempt_->heard, step).error());
+  attempt_->first = static_cast<std::uint32_t>(std::countr_zero(places));
+  for (std::uint32_t place = attempt_->first; places >> place != 0; ++place)
+    if ((places & Quorum::bit(place)) != 0) ask(place, place == attempt_->first || is_retry_, step);
   wake_when_late(step);
   return std::nullopt;
 }
@@ -175,7 +176,7 @@ Read::Outcome Read::take_object(std::uint32_t place, causal::Object&& object, bo
   if (attempt_->heard.needed() > 1) compare(causal::digest(object));
   if (write_id_ != 0 && std::ranges::count(object.siblings, write_id_, &causal::Sibling::request) > 0)
     attempt_->found_write = true;
-  attempt_->answers.push_back({place, std::move(object), verified});
+  attempt_->answers.emplace_back(place, std::move(object), verified);
   return conclude(step);
 }
 
@@ -203,6 +204,7 @@ Read::Outcome Read::conclude(Step& step) {
 
 /// Copies the values that a peer has left out from the other answers. Returns false if one is in none of them.
 bool Read::complete_outlines() {
+  if (attempt_->outlines == 0) return true;
   const auto is_outline = [&](const FullAnswer& answer) {
     return (attempt_->outlines & Quorum::bit(answer.place)) != 0;
   };

@@ -9,7 +9,8 @@
 namespace starling::coordinator {
 
 ReplicaSet::ReplicaSet(std::span<const NodeId> list, NodeId self) {
-  add(list);
+  ensure(list.size() <= nodes_.size(), "a preference list of impossible length");
+  for (const NodeId node : list) nodes_[size_++] = node;
   move_up(self, 0);
 }
 
@@ -30,10 +31,9 @@ ReplicaSet ReplicaSet::of_reads(const Step& step, PartitionId partition) {
 }
 
 ReplicaSet ReplicaSet::of_writes(const ring::Ring& ring, PartitionId partition, NodeId self) {
-  ReplicaSet set;
-  set.add(ring.preference_list(partition));
-  if (!ring.settled())
-    for (const auto list : ring.write_lists(partition)) set.add(list);
+  ReplicaSet set(ring.preference_list(partition), self);
+  if (ring.settled()) return set;
+  for (const auto list : ring.write_lists(partition)) set.add(list);
   set.move_up(self, 0);
   return set;
 }
@@ -64,8 +64,8 @@ void ReplicaSet::add(std::span<const NodeId> list) {
 
 void ReplicaSet::move_up(NodeId node, std::uint32_t place) {
   ensure(size_ > 0, "a partition has replicas");
-  const auto to = nodes_.begin() + place, end = nodes_.begin() + size_;
-  if (const auto from = std::find(to, end, node); from != end) std::rotate(to, from, from + 1);
+  for (std::uint32_t from = size_ - 1; from > place; --from)
+    if (nodes_[from] == node) std::swap(nodes_[from], nodes_[from - 1]);
 }
 
 std::optional<std::uint32_t> ReplicaSet::place_of(NodeId node) const {

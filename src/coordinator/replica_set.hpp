@@ -43,7 +43,6 @@ class ReplicaSet {
   std::uint32_t places_of(std::span<const NodeId> list) const;
 
  private:
-  ReplicaSet() = default;
   /// Moves each peer ahead of those whose latency is much higher.
   void put_fast_first(const Step& step);
   void add(std::span<const NodeId> list);

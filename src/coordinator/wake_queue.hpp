@@ -15,16 +15,19 @@ namespace starling::coordinator {
 class WakeQueue {
  public:
   /// The slot is looked at no later than `at`.
-  void want(std::uint32_t slot, Instant at);
+  void want(std::uint32_t slot, Instant at) {
+    if (slot >= wanted_.size() || !wanted_[slot] || at < *wanted_[slot]) push(slot, at);
+  }
   /// A slot that is due, taken from the queue.
   std::optional<std::uint32_t> pop(Instant now);
-  std::optional<Instant> earliest() const;
+  std::optional<Instant> earliest() const { return heap_.empty() ? std::nullopt : std::optional(heap_.front().at); }
 
  private:
   struct Entry {
     Instant at;
     std::uint32_t slot{};
   };
+  void push(std::uint32_t slot, Instant at);
   static bool later(const Entry& a, const Entry& b) { return a.at != b.at ? a.at > b.at : a.slot > b.slot; }
 
   std::vector<Entry> heap_;

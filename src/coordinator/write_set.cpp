@@ -7,8 +7,10 @@ namespace starling::coordinator {
 
 Result<WriteSet> write_set(const ring::Ring& ring, PartitionId partition, NodeId self, port::QuorumLevel w) {
   const auto reads = static_cast<std::uint32_t>(ring.preference_list(partition).size());
-  if (auto possible = resolve(w, w, reads); !possible) return std::unexpected(std::move(possible.error()));
+  auto needed = resolve(w, w, reads);
+  if (!needed) return std::unexpected(std::move(needed.error()));
   const auto replicas = ReplicaSet::of_writes(ring, partition, self);
+  if (ring.settled()) return WriteSet{replicas, Quorum(reads, *needed)};
   const auto electorate = [&](std::span<const NodeId> list) {
     const auto size = static_cast<std::uint32_t>(list.size());
     // Lists may differ in length: what the longer one can give, the shorter one gives whole.

@@ -36,10 +36,11 @@ bool expired(const Request& request, port::Outbox& out) {
   return true;
 }
 
-Result<ring::Key> key_of(Bytes bytes, PartitionId partition, const ring::Ring& ring) {
-  auto key = ring::Key::from_bytes(std::move(bytes));
+template <class Name>
+Result<ring::Key> key_of(Name&& bytes, PartitionId partition, const ring::Ring& ring) {
+  auto key = ring::Key::from_bytes(std::forward<Name>(bytes));
   if (key && ring.partition_of(key->token) != partition)
-    return fail(ErrorCode::malformed, "a request for a key of another partition");
+    key = fail(ErrorCode::malformed, "a request for a key of another partition");
   return key;
 }
 
@@ -72,7 +73,7 @@ Result<void> Replica::admit(std::size_t bytes, port::Outbox& out) const {
               fmt::format("{} requests with {} bytes wait for storage on this replica", waiting_.size(), bytes_));
 }
 
-SenderRing Replica::on_message(NodeId from, wire::ReadRequest request, const ring::Ring& ring, Instant now,
+SenderRing Replica::on_message(NodeId from, wire::ReadRequest&& request, const ring::Ring& ring, Instant now,
                                port::Outbox& out) {
   if (expired(request, out)) return SenderRing::known;
   const auto bytes = request.key.size();
@@ -90,7 +91,7 @@ SenderRing Replica::on_message(NodeId from, wire::ReadRequest request, const rin
   return SenderRing::known;
 }
 
-SenderRing Replica::on_message(NodeId from, wire::MergeRequest request, const ring::Ring& ring, Instant now,
+SenderRing Replica::on_message(NodeId from, wire::MergeRequest&& request, const ring::Ring& ring, Instant now,
                                port::Outbox& out) {
   if (expired(request, out)) return SenderRing::known;
   const auto bytes = request.key.size() + request.object.size();

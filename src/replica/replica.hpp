@@ -37,8 +37,9 @@ class Replica {
  public:
   Replica(Config config, NodeId self, Random random);
 
-  SenderRing on_message(NodeId from, wire::ReadRequest request, const ring::Ring& ring, Instant now, port::Outbox& out);
-  SenderRing on_message(NodeId from, wire::MergeRequest request, const ring::Ring& ring, Instant now,
+  SenderRing on_message(NodeId from, wire::ReadRequest&& request, const ring::Ring& ring, Instant now,
+                        port::Outbox& out);
+  SenderRing on_message(NodeId from, wire::MergeRequest&& request, const ring::Ring& ring, Instant now,
                         port::Outbox& out);
   SenderRing on_message(NodeId from, wire::StandInRequest request, const ring::Ring& ring, Instant now,
                         port::Outbox& out);
