@@ -22,7 +22,7 @@ void Outbox::answer(ClientToken token, ClientReply reply) {
   effects_.emplace_back(std::in_place_type<AnswerClient>, token, std::move(reply));
 }
 
-template <OneOf<wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply> Message>
+template <FrequentMessage Message>
 void Outbox::send(NodeId to, Message&& message) {
   effects_.emplace_back(std::in_place_type<SendMessage>, to, std::forward<Message>(message), Instant());
 }
@@ -30,6 +30,8 @@ template void Outbox::send(NodeId, wire::ReadRequest&&);
 template void Outbox::send(NodeId, wire::ReadReply&&);
 template void Outbox::send(NodeId, wire::MergeRequest&&);
 template void Outbox::send(NodeId, wire::MergeReply&&);
+template void Outbox::send(NodeId, wire::AtomicAccept&&);
+template void Outbox::send(NodeId, wire::AtomicAccepted&&);
 
 template <OneOf<storage::Get, storage::GetDigest, storage::Put, storage::Merge> Command>
 void Outbox::store(Ticket ticket, Command&& command) {
@@ -40,11 +42,12 @@ template void Outbox::store(Ticket, storage::GetDigest&&);
 template void Outbox::store(Ticket, storage::Put&&);
 template void Outbox::store(Ticket, storage::Merge&&);
 
-template <OneOf<GetReply, PutReply> Reply>
+template <OneOf<GetReply, PutReply, AtomicReply> Reply>
 void Outbox::answer(ClientToken token, Reply&& reply) {
   effects_.emplace_back(std::in_place_type<AnswerClient>, token, std::forward<Reply>(reply));
 }
 template void Outbox::answer(ClientToken, GetReply&&);
 template void Outbox::answer(ClientToken, PutReply&&);
+template void Outbox::answer(ClientToken, AtomicReply&&);
 
 }  // namespace starling::port

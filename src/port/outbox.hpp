@@ -73,6 +73,10 @@ struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce
 template <class T, class... Kinds>
 concept OneOf = (std::same_as<T, Kinds> || ...);
 
+template <class T>
+concept FrequentMessage = OneOf<T, wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply,
+                                wire::AtomicAccept, wire::AtomicAccepted>;
+
 /// Where a step leaves its effects, in order. The driver drains it after each batch of events.
 class Outbox {
  public:
@@ -91,11 +95,11 @@ class Outbox {
   void add(Effect effect);
 
   // What every get and put has is moved straight into its effect.
-  template <OneOf<wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply> Message>
+  template <FrequentMessage Message>
   void send(NodeId to, Message&& message);
   template <OneOf<storage::Get, storage::GetDigest, storage::Put, storage::Merge> Command>
   void store(Ticket ticket, Command&& command);
-  template <OneOf<GetReply, PutReply> Reply>
+  template <OneOf<GetReply, PutReply, AtomicReply> Reply>
   void answer(ClientToken token, Reply&& reply);
 
   std::vector<Effect>& effects() { return effects_; }
