@@ -78,7 +78,7 @@ EVERYWHERE_FORBIDDEN = [
     (r"\b(TODO|FIXME|XXX)\b", "a note to self; do it, or say it in the issue tracker"),
 ]
 # The size of a MessagePack map is that of one container, or the number of entries that cmsgpack finds in a Lua table.
-COUNTED_MAP = re.compile(r"\bpack_map\((?!\s*static_cast<std::uint32_t>\([\w.]+\.size\(\)\)\))")
+COUNTED_MAP = re.compile(r"(?<!Packer& )\bpack_map\((?!\s*static_cast<std::uint32_t>\([\w.]+\.size\(\)\)\))")
 PACKS_LUA_TABLES = "src/redis/lua/cmsgpack.cpp"
 
 FILE_LINES_MAX = 450
