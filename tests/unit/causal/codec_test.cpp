@@ -115,6 +115,26 @@ Bytes made(Write write) {
 
 }  // namespace
 
+TEST_CASE("a varint of any length is LEB128, and only its whole and shortest form is read") {
+  const auto is_refused = [](BytesView bytes) {
+    ByteReader in(bytes);
+    return in.varint() == 0 && in.failed();
+  };
+  for (const std::uint64_t pattern : {~0ULL, 1ULL << 63, 0x9e37'79b9'7f4a'7c15ULL})
+    for (int shift = 0; shift < 64; ++shift) {
+      const std::uint64_t number = pattern >> shift;
+      Bytes bytes;
+      for (std::uint64_t rest = number; rest != 0; rest >>= 7) bytes += static_cast<char>(rest | 0x80);
+      CHECK(is_refused(bytes));
+      CHECK(is_refused(bytes + '\0'));
+      bytes.back() &= 0x7f;
+      CHECK(encode_varint(number) == bytes);
+      CHECK(ByteReader(bytes).varint() == number);
+      CHECK(ByteReader(bytes + Bytes(9, '\xff')).varint() == number);
+    }
+  CHECK(is_refused(Bytes(9, '\xff') + '\2'));
+}
+
 TEST_CASE("a version vector has one encoding") {
   CHECK(has_one_encoding<VersionVector>(arbitrary_vector, decode_version_vector));
 }
