@@ -54,6 +54,7 @@ void write(ByteWriter& out, const VersionVector& vector) {
 
 VersionVector read_version_vector(ByteReader& in) {
   const std::size_t count = in.count(dot_bytes_min);
+  if (count == 0) return {};  // as in most rows
   std::vector<Dot> entries;
   entries.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -155,18 +156,32 @@ void write(ByteWriter& out, const Object& object) {
   for (const Sibling& sibling : object.siblings) write(out, sibling);
 }
 
-Object read_object(ByteReader& in) {
-  Object object;
-  object.context = read_version_vector(in);
-  const std::size_t count = in.count(sibling_bytes_min);
-  object.siblings.reserve(count);
-  for (std::size_t i = 0; i < count; ++i) {
-    BytesView value;
-    Sibling sibling = read_sibling(in, value);
-    sibling.value = value;
-    in.require(object.siblings.empty() || object.siblings.back().dot < sibling.dot);
-    if (in.failed()) return {};
-    object.siblings.push_back(std::move(sibling));
+/// Reads a sibling up to its value.
+void read_head(ByteReader& in, Sibling& sibling) {
+  sibling.dot = read_dot(in);
+  const std::uint8_t form = in.byte();
+  const int kind = form & ~kind_compressed;
+  const std::uint64_t flags = in.varint();
+  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX && (flags & compressed_flag) == 0);
+  sibling.tombstone = kind == kind_tombstone;
+  sibling.flags = static_cast<std::uint32_t>(flags) | (form != kind ? compressed_flag : 0);
+  sibling.hlc = in.varint();
+  sibling.request = in.varint();
+  if (kind == kind_expiring_value) {
+    sibling.expires = in.varint();
+    in.require(sibling.expires != 0);
+  }
+}
+
+[[gnu::flatten]] Object read_object(ByteReader& in) {
+  Object object{.siblings = {}, .context = read_version_vector(in)};
+  object.siblings = std::vector<Sibling>(in.count(sibling_bytes_min));
+  Dot previous;
+  for (Sibling& sibling : object.siblings) {
+    read_head(in, sibling);
+    if (!sibling.tombstone) sibling.value = Bytes(in.sized_bytes());
+    in.require(std::exchange(previous, sibling.dot) < sibling.dot);
+    if (in.failed()) break;
   }
   return object;
 }
@@ -196,7 +211,20 @@ auto unframed(BytesView bytes, const char* what, Read read) -> Result<decltype(r
 Bytes encode(const VersionVector& vector, std::size_t room) { return framed(vector, 1 + bytes_max(vector), room); }
 Bytes encode(const DotSet& dots) { return framed(dots, 1 + 2 * varint_bytes_max); }
 Bytes encode(const Seen& seen) { return framed(seen, 1 + varint_bytes_max + seen.actors().size() * 2 * dot_bytes_max); }
-Bytes encode(const Object& object) { return framed(object, bytes_max(object)); }
+
+Bytes encode(const Object& object) {
+  Bytes bytes;
+  encode_into(bytes, object);
+  return bytes;
+}
+
+[[gnu::flatten]] void encode_into(Bytes& bytes, const Object& object) {
+  bytes.clear();
+  ByteWriter out(std::move(bytes), bytes_max(object));
+  out.byte(format_version);
+  write(out, object);
+  bytes = std::move(out).take();
+}
 
 Bytes encode(const PartitionState& state) {
   // The counter is not written: what an actor that is not in doubt has issued is what was seen of it.
@@ -266,21 +294,9 @@ std::uint64_t skip_to_siblings(ByteReader& in) {
   return in.varint();
 }
 
-Sibling read_sibling_head(ByteReader& in) {
+[[gnu::flatten]] Sibling read_sibling_head(ByteReader& in) {
   Sibling sibling;
-  sibling.dot = read_dot(in);
-  const std::uint8_t form = in.byte();
-  const int kind = form & ~kind_compressed;
-  const std::uint64_t flags = in.varint();
-  in.require(kind <= kind_expiring_value && flags <= UINT32_MAX && (flags & compressed_flag) == 0);
-  sibling.tombstone = kind == kind_tombstone;
-  sibling.flags = static_cast<std::uint32_t>(flags) | (form != kind ? compressed_flag : 0);
-  sibling.hlc = in.varint();
-  sibling.request = in.varint();
-  if (kind == kind_expiring_value) {
-    sibling.expires = in.varint();
-    in.require(sibling.expires != 0);
-  }
+  read_head(in, sibling);
   return sibling;
 }
 

@@ -22,6 +22,8 @@ Bytes encode(const DotSet& dots);
 Bytes encode(const Seen& seen);
 Bytes encode(const Object& object);
 Bytes encode(const PartitionState& state);
+/// Replaces the contents of `bytes`, and reuses its memory.
+void encode_into(Bytes& bytes, const Object& object);
 
 Result<VersionVector> decode_version_vector(BytesView bytes);
 Result<DotSet> decode_dot_set(BytesView bytes);

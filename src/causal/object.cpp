@@ -60,6 +60,11 @@ std::vector<Sibling> join_siblings(Object& x, Object& y) {
 }  // namespace
 
 Object join(Object x, Object y) {
+  join_into(x, std::move(y));
+  return x;
+}
+
+void join_into(Object& x, Object&& y) {
   RetryRecords records;
   records.note(x);
   records.note(y);
@@ -69,7 +74,6 @@ Object join(Object x, Object y) {
     x.siblings.erase(x.siblings.begin(), x.siblings.end() - 1);
   if (x.context.entries().size() < y.context.entries().size()) std::swap(x.context, y.context);  // the longer has room
   x.context.join(y.context);
-  return x;
 }
 
 Object put(Object object, const VersionVector& client_context, Sibling sibling) {

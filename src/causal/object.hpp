@@ -48,6 +48,8 @@ Object strip(Object object, const Seen& seen);
 /// A sibling stays if both have it, or if the other has not covered its dot. Values are moved
 /// along, never copied. Retry records have rules of their own (retry_record.hpp).
 Object join(Object x, Object y);
+/// Does the same in place.
+void join_into(Object& x, Object&& y);
 
 /// Puts `sibling` (its dot newly issued) over the filled `object`: what `client_context` covers
 /// goes, everything else stays beside it.

@@ -92,15 +92,15 @@ MergeOutcome apply_merge(PartitionState& state, Object stored, Object incoming) 
   });
   // Filled before the new dots are noted: `seen` must not cover what the row does not have yet.
   if (planted(Bug::noted_before_merged)) state.observe(incoming);
-  Object ours = fill(std::move(stored), state.seen());
+  stored.context.join(state.seen().base());
   const bool learned = state.observe(incoming);
-  const bool news = !ours.context.covers(incoming.context);
-  const std::size_t before = ours.siblings.size();
-  const std::size_t records_before = record_progress(ours);
-  Object merged = join(std::move(ours), std::move(incoming));
+  const bool news = !stored.context.covers(incoming.context);
+  const std::size_t before = stored.siblings.size();
+  const std::size_t records_before = record_progress(stored);
+  join_into(stored, std::move(incoming));
   // Without news only retry records can have come.
-  const bool changed = news || merged.siblings.size() != before || record_progress(merged) != records_before;
-  return {.filled = std::move(merged), .changed = changed, .learned = learned};
+  const bool changed = news || stored.siblings.size() != before || record_progress(stored) != records_before;
+  return {.filled = std::move(stored), .changed = changed, .learned = learned};
 }
 
 }  // namespace starling::causal

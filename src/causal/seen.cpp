@@ -4,8 +4,19 @@
 
 namespace starling::causal {
 
+const DotSet* Seen::find(ActorId actor) const {
+  const auto entry = std::ranges::lower_bound(actors_, actor, {}, &Entry::first);
+  return entry != actors_.end() && entry->first == actor ? &entry->second : nullptr;
+}
+
+DotSet& Seen::find_or_add(ActorId actor) {
+  auto entry = std::ranges::lower_bound(actors_, actor, {}, &Entry::first);
+  if (entry == actors_.end() || entry->first != actor) entry = actors_.emplace(entry, actor, DotSet());
+  return entry->second;
+}
+
 bool Seen::add(Dot dot) {
-  DotSet& dots = actors_[dot.actor];
+  DotSet& dots = find_or_add(dot.actor);
   const bool is_new = dots.add(dot.n);
   if (is_new) base_.advance({dot.actor, dots.base()});
   return is_new;
@@ -17,7 +28,7 @@ void Seen::join(const Seen& other) {
 
 void Seen::join(ActorId actor, const DotSet& dots) {
   if (dots.max() == 0) return;  // An actor without dots has no entry: equal sets are equal maps.
-  DotSet& mine = actors_[actor];
+  DotSet& mine = find_or_add(actor);
   mine.join(dots);
   base_.advance({actor, mine.base()});
 }
@@ -25,8 +36,7 @@ void Seen::join(ActorId actor, const DotSet& dots) {
 Seen Seen::intersection(const Seen& other) const {
   Seen both;
   for (const auto& [actor, dots] : actors_)
-    if (const auto theirs = other.actors_.find(actor); theirs != other.actors_.end())
-      both.join(actor, dots.intersection(theirs->second));
+    if (const DotSet* theirs = other.find(actor)) both.join(actor, dots.intersection(*theirs));
   return both;
 }
 
@@ -43,20 +53,20 @@ VersionVector Seen::maxima() const {
 }
 
 bool Seen::contains(Dot dot) const {
-  const auto it = actors_.find(dot.actor);
-  return it != actors_.end() && it->second.contains(dot.n);
+  const DotSet* dots = find(dot.actor);
+  return dots != nullptr && dots->contains(dot.n);
 }
 
 bool Seen::covers(const Seen& other) const {
   return std::ranges::all_of(other.actors_, [this](const auto& entry) {
-    const auto mine = actors_.find(entry.first);
-    return mine != actors_.end() && mine->second.covers(entry.second);
+    const DotSet* mine = find(entry.first);
+    return mine != nullptr && mine->covers(entry.second);
   });
 }
 
 std::uint64_t Seen::max(ActorId actor) const {
-  const auto it = actors_.find(actor);
-  return it == actors_.end() ? 0 : it->second.max();
+  const DotSet* dots = find(actor);
+  return dots == nullptr ? 0 : dots->max();
 }
 
 }  // namespace starling::causal

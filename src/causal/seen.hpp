@@ -1,6 +1,8 @@
 #pragma once
 
-#include <map>
+#include <span>
+#include <utility>
+#include <vector>
 
 #include "causal/dot_set.hpp"
 #include "causal/version_vector.hpp"
@@ -29,12 +31,18 @@ class Seen {
 
   /// The gap-free part, kept up to date by every change.
   const VersionVector& base() const { return base_; }
-  const std::map<ActorId, DotSet>& actors() const { return actors_; }
+  using Entry = std::pair<ActorId, DotSet>;
+  /// Returns the sets in the order of their actors. They are contiguous, so that a write can prefetch them.
+  std::span<const Entry> actors() const { return actors_; }
+  /// Returns the set of an actor, or null.
+  const DotSet* find(ActorId actor) const;
 
   friend bool operator==(const Seen& a, const Seen& b) { return a.actors_ == b.actors_; }
 
  private:
-  std::map<ActorId, DotSet> actors_;
+  DotSet& find_or_add(ActorId actor);
+
+  std::vector<Entry> actors_;
   VersionVector base_;
 };
 

@@ -25,11 +25,6 @@ VersionVector::VersionVector(std::vector<Dot> entries) : entries_(std::move(entr
   ensure(std::ranges::all_of(entries_, [](const Dot& dot) { return dot.n != 0; }), "no zero entries");
 }
 
-std::uint64_t VersionVector::operator[](ActorId actor) const {
-  const auto it = seek(entries_.begin(), entries_.end(), actor);
-  return it != entries_.end() && it->actor == actor ? it->n : 0;
-}
-
 bool VersionVector::covers(const VersionVector& other) const {
   auto mine = entries_.begin();
   for (const Dot& theirs : other.entries_) {
@@ -58,6 +53,7 @@ void VersionVector::join(const VersionVector& other) {
     else
       ++missing;
   }
+  if (missing == 0) return;
   // The actors that were missing are woven in from the back: each entry moves once at most.
   std::size_t from = entries_.size();
   std::size_t to = from + missing;

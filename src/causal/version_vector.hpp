@@ -17,7 +17,11 @@ class VersionVector {
   explicit VersionVector(std::vector<Dot> entries);
 
   /// 0 for an actor it has never heard of.
-  std::uint64_t operator[](ActorId actor) const;
+  std::uint64_t operator[](ActorId actor) const {
+    for (const Dot& entry : entries_)
+      if (entry.actor == actor) return entry.n;
+    return 0;
+  }
   bool covers(Dot dot) const { return dot.n <= (*this)[dot.actor]; }
   bool covers(const VersionVector& other) const;
 

@@ -25,7 +25,9 @@ std::uint64_t part_of(std::uint64_t sum, std::uint64_t part, std::uint64_t whole
 }  // namespace
 
 BucketIndex::Id BucketIndex::add(BytesView prefix) {
-  if (const auto known = find(prefix)) return *known;
+  // An unused id has an empty prefix.
+  if (!prefix.empty() && !spaces_.empty() && spaces_[last_found_].prefix == prefix) return last_found_;
+  if (const auto known = find(prefix)) return last_found_ = *known;
   if (unused_.empty()) {
     unused_.push_back(static_cast<Id>(spaces_.size()));
     spaces_.emplace_back();
@@ -53,7 +55,7 @@ void BucketIndex::prune() {
   }
 }
 
-void BucketIndex::count(Id id, const RowTotals& change) {
+[[gnu::flatten]] void BucketIndex::count(Id id, const RowTotals& change) {
   Space& space = spaces_[id];
   memory_bytes_ -= memory_of(space);
   space.totals = space.totals + change;

@@ -74,6 +74,7 @@ class BucketIndex {
   std::map<Bytes, Id, std::less<>> ids_;
   std::vector<Id> maybe_empty_;
   std::vector<Id> unused_;
+  Id last_found_{};  ///< by add(); successive writes often share a key space
   CollectionSizes collections_;
   std::uint64_t memory_bytes_{};
 };

@@ -122,7 +122,7 @@ class Engine {
   virtual void expect(std::span<const Token>) {}
   /// False when there is no such row; `row` is then empty.
   virtual Result<bool> get(const ring::Key& key, Bytes& row) = 0;
-  /// Returns the row as a view into `buffer`, which saves a copy if the engine reads more than the row.
+  /// Returns the row as a view into `buffer` or into the engine's cache. It is valid until the next call.
   virtual Result<std::optional<BytesView>> view(const ring::Key& key, Bytes& buffer) {
     const auto found = get(key, buffer);
     if (!found) return std::unexpected(found.error());
@@ -137,6 +137,10 @@ class Engine {
   /// The caller has read before it writes, and says what it found: an engine need not look again.
   virtual Result<> insert(const ring::Key& key, BytesView row) = 0;  ///< there is none yet
   virtual Result<> update(const ring::Key& key, BytesView row) = 0;  ///< there is one
+  /// Acts as update() if the row `exists`, else as insert(). `row` encodes `object`, so the engine need not parse it.
+  virtual Result<> write_row(const ring::Key& key, BytesView row, const causal::Object& /*object*/, bool exists) {
+    return exists ? update(key, row) : insert(key, row);
+  }
   struct NewRow {
     const ring::Key* key{};
     Bytes row;

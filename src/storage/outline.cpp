@@ -60,6 +60,28 @@ Bytes take_value(PieceReader& row, const causal::Sibling& sibling, bool atomic) 
   return kept;
 }
 
+/// Adds up the siblings of a row.
+struct ContentSum {
+  bool atomic{};
+  RowContent content{};
+  std::pair<std::uint64_t, std::uint64_t> top_ballot{};
+
+  void add(const causal::Sibling& sibling, BytesView value) {
+    if (sibling.tombstone) return;
+    if (atomic) {
+      ByteReader proposal(value);
+      const format::RegisterHead head = format::read_register_head(proposal);
+      const std::pair ballot(head.epoch.value, sibling.hlc);
+      if (ballot > top_ballot) content.live = head.has_value;
+      top_ballot = std::max(top_ballot, ballot);
+    } else if (causal::is_value(sibling)) {
+      content.live = true;
+      const auto envelope = format::open_envelope(value);
+      if (envelope && envelope->manifest) content.chunk_bytes += envelope->manifest->bytes;
+    }
+  }
+};
+
 }  // namespace
 
 std::optional<Bytes> outline_of(Token token, BytesView key, std::size_t row_bytes, const ReadPiece& read) {
@@ -79,32 +101,25 @@ std::optional<Bytes> outline_of(Token token, BytesView key, std::size_t row_byte
   return outline;
 }
 
-std::optional<Bytes> outline_of(Token token, BytesView key, BytesView row) {
+[[gnu::noinline]] std::optional<Bytes> outline_of(Token token, BytesView key, BytesView row) {
   return outline_of(token, key, row.size(), [&](std::size_t offset, std::size_t) { return row.substr(offset); });
 }
 
 RowContent content_of(BytesView key, BytesView row) {
-  const bool atomic = ring::is_register(ring::classify(key));
-  RowContent content;
-  std::pair<std::uint64_t, std::uint64_t> top_ballot;
+  ContentSum sum{ring::is_register(ring::classify(key))};
   ByteReader in(row);
   for (std::uint64_t siblings = causal::skip_to_siblings(in); siblings > 0 && !in.failed(); --siblings) {
     BytesView value;
     const causal::Sibling sibling = causal::read_sibling(in, value);
-    if (sibling.tombstone) continue;
-    if (atomic) {
-      ByteReader proposal(value);
-      const format::RegisterHead head = format::read_register_head(proposal);
-      const std::pair ballot(head.epoch.value, sibling.hlc);
-      if (ballot > top_ballot) content.live = head.has_value;
-      top_ballot = std::max(top_ballot, ballot);
-    } else if (causal::is_value(sibling)) {
-      content.live = true;
-      const auto envelope = format::open_envelope(value);
-      if (envelope && envelope->manifest) content.chunk_bytes += envelope->manifest->bytes;
-    }
+    sum.add(sibling, value);
   }
-  return in.failed() ? RowContent{} : content;
+  return in.failed() ? RowContent{} : sum.content;
+}
+
+[[gnu::flatten]] RowContent content_of(BytesView key, const causal::Object& row) {
+  ContentSum sum{ring::is_register(ring::classify(key))};
+  for (const causal::Sibling& sibling : row.siblings) sum.add(sibling, sibling.value);
+  return sum.content;
 }
 
 }  // namespace starling::storage

@@ -7,6 +7,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "causal/object.hpp"
 
 /// Inspects encoded rows without touching their values. Nothing here verifies a row's checksum.
 namespace starling::storage {
@@ -30,5 +31,6 @@ struct RowContent {
 };
 /// Returns what a row adds to its bucket. A malformed row adds nothing.
 RowContent content_of(BytesView key, BytesView row);
+RowContent content_of(BytesView key, const causal::Object& row);
 
 }  // namespace starling::storage

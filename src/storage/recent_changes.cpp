@@ -4,6 +4,8 @@
 #include <bit>
 #include <utility>
 
+#include "base/prefetch.hpp"
+
 namespace starling::storage {
 
 void RecentChanges::add(Token token, std::uint64_t sum, std::uint64_t live) {
@@ -16,6 +18,10 @@ void RecentChanges::add(Token token, std::uint64_t sum, std::uint64_t live) {
     std::for_each(known.rbegin(), known.rend(), [this](format::RecentChange change) { insert(change); });
   }
   insert(format::RecentChange::of(token, sum));
+}
+
+void RecentChanges::expect(Token token) const {
+  if (!groups_.empty()) prefetch(&groups_[token.value >> format::RecentChange::sum_bits & (groups_.size() - 1)], 1);
 }
 
 void RecentChanges::insert(format::RecentChange change) {

@@ -14,6 +14,8 @@ class RecentChanges {
  public:
   /// Records a row's new sum. `live`: the values in the partition, of which it keeps about one in sixteen.
   void add(Token token, std::uint64_t sum, std::uint64_t live);
+  /// Prefetches the memory that add() changes.
+  void expect(Token token) const;
   std::vector<format::RecentChange> list() const;
 
  private:

@@ -25,7 +25,7 @@ std::string readable(BytesView bytes) {
   return text;
 }
 
-Error damaged(BytesView key) {
+[[gnu::cold]] Error damaged(BytesView key) {
   return {ErrorCode::unavailable,
           fmt::format("the row of key {} is damaged on this replica, until it is fetched again", readable(key))};
 }
@@ -33,9 +33,14 @@ Error damaged(BytesView key) {
 }  // namespace
 
 Bytes encode_row(Token token, const causal::Object& stripped) {
-  Bytes row = causal::encode(stripped);
-  seal(row, token.value);
+  Bytes row;
+  encode_row_into(row, token, stripped);
   return row;
+}
+
+void encode_row_into(Bytes& row, Token token, const causal::Object& stripped) {
+  causal::encode_into(row, stripped);
+  seal(row, token.value);
 }
 
 Result<BytesView> open_row(Token token, BytesView key, BytesView row) {
@@ -44,10 +49,8 @@ Result<BytesView> open_row(Token token, BytesView key, BytesView row) {
 }
 
 Result<causal::Object> decode_row(Token token, BytesView key, BytesView row) {
-  const auto encoded = open_row(token, key, row);
-  if (!encoded) return std::unexpected(encoded.error());
-  auto object = causal::decode_stored_object(*encoded);
-  if (!object) return std::unexpected(damaged(key));
+  auto object = causal::decode_stored_object(unseal(row, token.value).value_or(BytesView()));
+  if (!object) object.error() = damaged(key);
   return object;
 }
 

@@ -15,6 +15,11 @@ std::uint32_t expiry_in_seconds(std::uint64_t expiry_ms) {
   return expiry_ms == 0 ? 0 : static_cast<std::uint32_t>(std::clamp<std::uint64_t>(expiry_ms / 1000, 1, UINT32_MAX));
 }
 
+RowSummary summary_of_single(const causal::Sibling& only) {
+  return {only.dot.actor.value, static_cast<std::uint32_t>(only.dot.n),
+          only.tombstone ? 0 : expiry_in_seconds(only.expires), true, only.tombstone};
+}
+
 }  // namespace
 
 RowShare RowSummary::share(Token token) const {
@@ -35,12 +40,16 @@ RowSummary summary_of(Token token, BytesView row) {
     if (causal::is_touch(sibling))
       sibling.value = value;
     else if (count == 1)
-      return {sibling.dot.actor.value, static_cast<std::uint32_t>(sibling.dot.n), expiry_in_seconds(sibling.expires),
-              true, sibling.tombstone};
+      return summary_of_single(sibling);
     object.siblings.push_back(std::move(sibling));
   }
-  if (in.failed()) return {};
-  const RowShare share = share_of(token, object);
+  return in.failed() ? RowSummary{} : summary_of(token, object);
+}
+
+RowSummary summary_of(Token token, const causal::Object& row) {
+  if (row.siblings.size() == 1 && !causal::is_touch(row.siblings.front()))
+    return summary_of_single(row.siblings.front());
+  const RowShare share = share_of(token, row);
   return {share.sum, share.live, expiry_in_seconds(share.expiry), false, share.spent != 0};
 }
 

@@ -28,6 +28,8 @@ struct RowSummary {
 
 /// Summarises an encoded row without verifying its checksum. A malformed row counts nothing.
 RowSummary summary_of(Token token, BytesView row);
+/// Returns the same for a row that is not encoded. Needs no values but those of touch records.
+RowSummary summary_of(Token token, const causal::Object& row);
 
 /// Tells whether a scan needs a row. It may be asked ahead of the scan's visitor, or not at all.
 using RowPredicate = std::function<bool(Token token, const RowSummary& summary)>;

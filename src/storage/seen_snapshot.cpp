@@ -69,9 +69,8 @@ Bytes SeenSnapshots::encode_since(const Snapshot& snapshot, PartitionId partitio
   causal::Seen added;
   added.add(snapshot.reference);
   for (const auto& [actor, dots] : state.seen().actors()) {
-    const auto old = snapshot.seen.actors().find(actor);
-    added.join(actor,
-               {dots.base(), old != snapshot.seen.actors().end() ? dots.above() - old->second.above() : dots.above()});
+    const causal::DotSet* old = snapshot.seen.find(actor);
+    added.join(actor, {dots.base(), old != nullptr ? dots.above() - old->above() : dots.above()});
   }
   return encode_kept(partition, with_seen(state, std::move(added)));
 }

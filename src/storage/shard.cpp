@@ -51,13 +51,13 @@ Result<Shard> Shard::open(Engine& engine, Random random, const ShardOptions& opt
 // --- Parking ----------------------------------------------------------------------------------
 
 Shard::Outcome<Answer> Shard::run_or_park(const Command& command, Attempt* attempt, const auto& execute) {
-  if (attempt == nullptr) return execute();
-  const bool waits = order_.blocks(attempt->number, command);
-  if (!waits && ++attempt->count < Attempt::count_max) awaited_ = &attempt->reads;
-  if (reads_first(command)) engine_->defer_reads(awaited_);
+  const bool may_park = attempt != nullptr;
+  const bool waits = may_park && order_.blocks(attempt->number, command);
+  if (may_park && !waits && ++attempt->count < Attempt::count_max) awaited_ = &attempt->reads;
+  if (may_park && reads_first(command)) engine_->defer_reads(awaited_);
   Outcome<Answer> outcome = waits ? deferred() : execute();
-  stop_deferring();
-  if (is_deferred(outcome)) {
+  if (awaited_ != nullptr) stop_deferring();
+  if (may_park && is_deferred(outcome)) {
     park(command, *attempt);
     outcome = Answer(Done{});
   }
@@ -141,11 +141,11 @@ bool Shard::may_read(const Command& command) const {
 /// Each pass asks memory for what the next one reads, so that the commands wait together.
 void Shard::expect(std::span<const Command> commands) {
   using enum Access::Kind;
+  constexpr std::size_t read_bytes = sizeof(Slot::state) + sizeof(Slot::touched) + sizeof(Slot::going);
   if (poison_) return;
   for_each_access(commands, [&](const Access& access) {
     if (access.partition.value < slots_.size())
-      starling::prefetch(&slots_[access.partition.value],
-                         sizeof(Slot) - (access.kind == write ? 0 : sizeof(Slot::index)));
+      starling::prefetch(&slots_[access.partition.value], access.kind == write ? sizeof(Slot) : read_bytes);
     if (access.kind != row) digests_.expect(access.key.token);
     if (access.kind != digest) expected_.push_back(access.key.token);
   });
@@ -157,11 +157,19 @@ void Shard::expect(std::span<const Command> commands) {
     const auto seen = slot.state.seen().base().entries();
     starling::prefetch(seen.data(), seen.size_bytes());
     expect_bytes(access.key.bytes);
-    if (access.kind != write) return;
-    if (slot.index) slot.index->tree().expect(access.key.token);
-    expect_bytes(access.written);
+    if (access.kind == write) expect_write(access);
   });
   expect_rows();
+}
+
+void Shard::expect_write(const Access& write) const {
+  constexpr std::size_t actors_max = 4;
+  const Slot& slot = slots_[write.partition.value];
+  const auto actors = slot.state.seen().actors();
+  starling::prefetch(actors.data(), std::min(actors.size(), actors_max) * sizeof actors.front());
+  if (slot.index) slot.index->tree().expect(write.key.token);
+  slot.recent.expect(write.key.token);
+  expect_bytes(write.written);
 }
 
 void Shard::expect_rows() {
@@ -259,9 +267,9 @@ Result<> Shard::save_touched_states() {
   return saving_.empty() ? Result<>{} : engine_->save_states(saving_);
 }
 
-Shard::Slot& Shard::slot(PartitionId partition) {
+Shard::Slot& Shard::add_slot(PartitionId partition) {
   ensure(partition.value < ring::partitions_max, "a partition of this ring");
-  if (partition.value >= slots_.size()) slots_.resize(partition.value + 1U);
+  slots_.resize(partition.value + 1U);
   return slots_[partition.value];
 }
 
@@ -322,8 +330,13 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
     new_rows_[partition].push_back({&key, encode_row(key.token, stripped)});
     return {};
   }
-  const Bytes row = encode_row(key.token, stripped);
-  return exists ? engine_->update(key, row) : engine_->insert(key, row);
+  encode_row_into(row_, key.token, stripped);
+  return engine_->write_row(key, row_, stripped, exists);
+}
+
+Result<> Shard::strip_and_keep(const Place& place, causal::Object& filled) {
+  filled.context.drop_covered_by(slot(place.partition).state.seen().base());
+  return keep(place, filled);
 }
 
 }  // namespace starling::storage

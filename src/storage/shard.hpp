@@ -136,6 +136,7 @@ class Shard {
         tree_rows_(options.tree_rows) {}
 
   void expect_rows();
+  void expect_write(const Access& write) const;
   /// Calls `execute` with its reads deferred, or parks the command.
   Outcome<Answer> run_or_park(const Command& command, Attempt* attempt, const auto& execute);
   void park(const Command& command, Attempt& attempt);
@@ -208,7 +209,10 @@ class Shard {
   bool may_look_for_new_rows(const Command& command) const;
   Result<> write_new_rows();
 
-  Slot& slot(PartitionId partition);
+  [[gnu::always_inline]] Slot& slot(PartitionId partition) {
+    return partition.value < slots_.size() ? slots_[partition.value] : add_slot(partition);
+  }
+  Slot& add_slot(PartitionId partition);
   void touch(PartitionId partition);
   /// Leaves out the values of a large row if that outline `suffices`.
   Outcome<Stored> load(PartitionId partition, const ring::Key& key,
@@ -219,9 +223,9 @@ class Shard {
   bool is_late_attempt(const Put& put, const causal::Object& stored);
   void keep_digest(Token token, const causal::Object& object);
   /// Returns the state after a put, without storing it. `base` is the decoded Put::base.
-  causal::PutOutcome apply(Put& put, causal::Object stored, causal::Object base);
+  causal::PutOutcome apply(Put& put, causal::Object&& stored, causal::Object&& base);
   enum class Incoming : std::uint8_t { one, hinted, authoritative, of_many, of_many_new };
-  Outcome<MergeAnswer> merge(PartitionId partition, const ring::Key& key, causal::Object object, Incoming incoming);
+  Outcome<MergeAnswer> merge(PartitionId partition, const ring::Key& key, causal::Object&& object, Incoming incoming);
   Result<std::optional<MergeAnswer>> guard_row(const Place& place, const causal::Object& stored,
                                                const causal::Object& object, Incoming incoming);
   Result<std::vector<bool>> may_be_there(const std::vector<ScannedRow>& rows);
@@ -230,6 +234,7 @@ class Shard {
   Result<> may_be_read(PartitionId partition) const;
   Place place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists);
   Result<> keep(const Place& place, const causal::Object& stripped);
+  Result<> strip_and_keep(const Place& place, causal::Object& filled);
   Result<std::vector<Found>> find_spent(const PartitionIndex& index, const Reap& reap, ring::Key& position);
   bool admits_hint() const { return hints_total_ < hints_max_ && engine_->index_usage().admits_put(); }
   Result<KeptHint> keep_hint(const Engine::Hint& hint);

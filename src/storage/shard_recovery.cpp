@@ -153,7 +153,7 @@ Result<std::optional<MergeAnswer>> Shard::guard_row(const Place& place, const ca
   MergeAnswer answer{.changed = true};
   answer.row_restored = !replaced_.settle(ours);
   if (!answer.row_restored) answer.to_show = show_ours();
-  if (auto kept = keep(place, causal::strip(std::move(ours), seen)); !kept) return std::unexpected(kept.error());
+  if (auto kept = strip_and_keep(place, ours); !kept) return std::unexpected(kept.error());
   return answer;
 }
 

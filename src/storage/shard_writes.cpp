@@ -99,7 +99,7 @@ bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
   return causal::has_retry_record(stored, request) || replaced_.contains(slot(put.partition).life, put.key, request);
 }
 
-causal::PutOutcome Shard::apply(Put& put, causal::Object stored, causal::Object base) {
+causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Object&& base) {
   causal::PartitionState& state = slot(put.partition).state;
   const std::uint64_t request = put.sibling.request;
   const std::uint64_t hlc = put.sibling.hlc;
@@ -157,7 +157,6 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   if (auto room = check_put(object, put); !room) return Result<Answer>(std::unexpected(std::move(room.error())));
 
   const Place place = place_of(put.partition, put.key, object, exists);
-  causal::PartitionState& state = slot(put.partition).state;
   auto outcome = apply(put, std::move(object), *std::move(base));
   ensure(!is_outline || outcome.dot.n != 0, "a put over an outline is written");
   PutAnswer answer{.dot = outcome.dot,
@@ -176,8 +175,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   }
   if (outcome.repeated) return answer;
   touch(put.partition);
-  if (auto kept = keep(place, causal::strip(std::move(outcome.filled), state.seen())); !kept)
-    return std::unexpected(std::move(kept.error()));
+  if (auto kept = strip_and_keep(place, outcome.filled); !kept) return std::unexpected(std::move(kept.error()));
   return answer;
 }
 
@@ -257,7 +255,7 @@ Result<std::vector<bool>> Shard::may_be_there(const std::vector<ScannedRow>& row
   return there;
 }
 
-Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key& key, causal::Object object,
+Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key& key, causal::Object&& object,
                                          Incoming incoming) {
   const auto suffices = [&](const auto& row) { return replaces_all(object, row, slot(partition).state.seen()); };
   auto found =
@@ -303,8 +301,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   if ((answer.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
   if (answer.changed) {
     replaced_.spill(slot(partition).life, key, outcome.filled);
-    if (auto kept = keep(place, causal::strip(std::move(outcome.filled), state.seen())); !kept)
-      return std::unexpected(std::move(kept.error()));
+    if (auto kept = strip_and_keep(place, outcome.filled); !kept) return std::unexpected(std::move(kept.error()));
   }
   return answer;
 }

@@ -91,6 +91,29 @@ void overwrite(const std::filesystem::path& file, std::size_t at, int byte) {
   std::fstream(file, std::ios::in | std::ios::out).seekp(static_cast<std::streamoff>(at)).put(static_cast<char>(byte));
 }
 
+TEST_CASE("a row has the same label when it is written and when the log is replayed") {
+  const std::vector<Sibling> kinds{value(3),
+                                   {.value = "v", .expires = 5000},
+                                   {.tombstone = true},
+                                   {.tombstone = true, .expires = 7000},
+                                   {.flags = causal::touch_flag, .expires = 9000},
+                                   {.tombstone = true, .flags = causal::touch_flag},
+                                   manifest(5'000'000),
+                                   proposal(1, 2, "v"),
+                                   proposal(1, 3, std::nullopt)};
+  for (const ring::Key& key : {key_in("b", "k"), atomic_key_in("b", "k")})
+    for (unsigned chosen = 0; chosen < 1U << kinds.size(); ++chosen) {
+      std::vector<Sibling> siblings;
+      for (std::size_t i = 0; i < kinds.size(); ++i)
+        if ((chosen >> i & 1) != 0) siblings.push_back(kinds[i]);
+      const causal::Object object = object_of(siblings);
+      const Bytes row = encode_row(key.token, object);
+      CAPTURE(chosen);
+      REQUIRE(summary_of(key.token, object) == summary_of(key.token, row));
+      REQUIRE(RowTotals::of(content_of(key.bytes, object), 0) == RowTotals::of(content_of(key.bytes, row), 0));
+    }
+}
+
 FOR_EACH_DISK("a scan of a small key space reads little, beside chunks and thousands of buckets") {
   Store<Disk> store;
   Rows rows{row_of(named("k"), {value(1)}), row_of(key_in("small", "k"), {value(1)}),

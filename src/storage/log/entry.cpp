@@ -13,7 +13,6 @@ namespace {
 /// ordinal, the key with its length, the row. The ordinal's upper 32 bits, which older releases ignore, hold the
 /// checksum of a large row's outline.
 constexpr std::size_t lead_bytes = 8;
-constexpr std::size_t fields_bytes_max = 1 + 8 + 8 + 2 * varint_bytes_max;
 constexpr std::uint8_t erased_bit = 0x80;
 
 std::uint64_t lead_of(BytesView entry) {
@@ -30,27 +29,30 @@ std::uint64_t outline_checksum_for(const Entry& entry) {
 
 std::uint32_t checksum_of_outline(BytesView outline) { return static_cast<std::uint32_t>(hash64(outline)) | 1U << 31; }
 
-std::uint32_t append_entry(Bytes& to, const Entry& entry) {
-  const std::size_t from = to.size();
-  ByteWriter out(std::move(to), lead_bytes + fields_bytes_max + entry.key.size() + entry.row.size());
-  out.fixed64(0);
-  out.byte(static_cast<std::uint8_t>(entry.table.kind) | (entry.erased ? erased_bit : 0));
-  if (entry.table.kind == TableId::Kind::hints) out.fixed64(entry.table.target.value);
-  out.fixed64(entry.id.token.value);
-  out.varint(entry.id.ordinal | outline_checksum_for(entry) << 32);
-  out.sized_bytes(entry.key);
-  out.bytes(entry.row);
-  to = std::move(out).take();
-
-  const std::size_t size = to.size() - from;
+[[gnu::flatten]] std::uint32_t append_entry(Bytes& to, const Entry& entry) {
+  const bool has_target = entry.table.kind == TableId::Kind::hints;
+  const std::uint64_t ordinal = entry.id.ordinal | outline_checksum_for(entry) << 32;
+  const std::size_t ordinal_at = lead_bytes + 1 + (has_target ? sizeof(NodeId) : 0) + sizeof(Token);
+  const std::size_t size =
+      ordinal_at + varint_size(ordinal) + varint_size(entry.key.size()) + entry.key.size() + entry.row.size();
   ensure(size <= 0xffff'ffffULL, "an entry is smaller than 4 GiB");
-  store_fixed64(&to[from], lead_of(BytesView(to).substr(from)));
+  resize_for_overwrite(to, to.size() + size);
+
+  char* const start = to.data() + to.size() - size;
+  start[lead_bytes] = static_cast<char>(static_cast<std::uint8_t>(entry.table.kind) | (entry.erased ? erased_bit : 0));
+  if (has_target) store_fixed64(start + lead_bytes + 1, entry.table.target.value);
+  store_fixed64(start + ordinal_at - sizeof(Token), entry.id.token.value);
+  char* at = store_varint(start + ordinal_at, ordinal);
+  at = store_varint(at, entry.key.size());
+  at += entry.key.copy(at, entry.key.size());
+  entry.row.copy(at, entry.row.size());
+  store_fixed64(start, lead_of({start, size}));
   return static_cast<std::uint32_t>(size);
 }
 
 std::size_t entry_size(BytesView bytes) { return ByteReader(bytes).fixed64() & 0xffff'ffffULL; }
 
-std::optional<Entry> take_entry(BytesView& bytes) {
+[[gnu::flatten]] std::optional<Entry> take_entry(BytesView& bytes) {
   const std::uint64_t lead = ByteReader(bytes).fixed64();
   const std::uint64_t size = lead & 0xffff'ffffULL;
   if (size <= lead_bytes || size > bytes.size() || lead != lead_of(bytes.substr(0, size))) return std::nullopt;

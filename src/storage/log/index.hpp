@@ -35,6 +35,11 @@ class Index {
   /// The same with a tag. Returns the previous slot.
   Slot exchange(const Slot& next);
   std::size_t size() const { return size_; }
+  /// Returns whether a slot of the token has an ordinal other than 0.
+  bool has_ordinal(Token token) const {
+    const auto next = displaced_tags_.lower_bound({token});
+    return next != displaced_tags_.end() && next->first.token == token;
+  }
 
   /// Visits the slots from `first` on until `visit` returns false. `visit` must not change the index.
   template <class Visit>

@@ -97,6 +97,8 @@ class Log {
   void defer_reads(AwaitedReads* awaited) { awaited_ = background_.enabled() ? awaited : nullptr; }
   bool defers_reads() const { return awaited_ != nullptr; }
 
+  /// Returns the bytes in the cache, valid until the log changes, or an empty view.
+  BytesView cached(const Place& place) const { return cache_.find(place); }
   /// Reads an entry, or a part of one.
   Result<> read(const Place& place, Bytes& to, Reader reader = Reader::request);
   /// Defers the reads of all these places that are not in memory. Returns whether there are any.

@@ -196,6 +196,10 @@ Result<> LogEngine::insert(const ring::Key& key, BytesView row) { return state_-
 
 Result<> LogEngine::update(const ring::Key& key, BytesView row) { return state_->store->update(rows, key, row); }
 
+Result<> LogEngine::write_row(const ring::Key& key, BytesView row, const causal::Object& object, bool exists) {
+  return exists ? state_->store->update(rows, key, row, &object) : state_->store->insert(rows, key, row, &object);
+}
+
 Result<> LogEngine::insert_all(std::span<const NewRow> new_rows) {
   for (const auto& [key, row] : new_rows)
     if (auto inserted = insert(*key, row); !inserted) return inserted;

@@ -21,10 +21,13 @@ bool has_row_in(const Index& rows, BucketIndex::Id space, Cell cell) {
 
 }  // namespace
 
-RowLabel RowLabels::label_of(const Entry& entry) {
+RowLabel RowLabels::label_of(const Entry& entry, const causal::Object* object) {
   if (entry.erased || entry.table != rows_table) return {};
-  return {buckets_.add(ring::key_space_of(entry.key)), content_of(entry.key, entry.row),
-          summary_of(entry.id.token, entry.row)};
+  const auto label = [&](const auto& row) {
+    return RowLabel{buckets_.add(ring::key_space_of(entry.key)), content_of(entry.key, row),
+                    summary_of(entry.id.token, row)};
+  };
+  return object != nullptr ? label(*object) : label(entry.row);
 }
 
 RowLabel RowLabels::label_of(const Index::Slot& slot) const {
@@ -48,15 +51,20 @@ std::pair<Place, RowLabel> RowLabels::set(Index& rows, SlotId id, Place place, c
   if (old_label.content.chunk_bytes != 0) chunk_bytes_.erase(id);
   if (chunk_bytes != 0) chunk_bytes_.emplace(id, chunk_bytes);
 
+  const RowTotals added = RowTotals::of(label.content, place.size);
+  const RowTotals removed = -RowTotals::of(old_label.content, old.place.size);
+  if (place && old.place && label.space == old_label.space) {
+    buckets_.count(label.space, added + removed);
+    return {old.place, old_label};
+  }
   const Cell cell = Cell::of(id.token);
-  const bool stays = place && old.place && label.space == old_label.space;
   if (place) {
-    buckets_.count(label.space, RowTotals::of(label.content, place.size));
-    if (!stays) buckets_.mark(label.space, cell);
+    buckets_.count(label.space, added);
+    buckets_.mark(label.space, cell);
   }
   if (old.place) {
-    buckets_.count(old_label.space, -RowTotals::of(old_label.content, old.place.size));
-    if (!stays && !has_row_in(rows, old_label.space, cell)) buckets_.unmark(old_label.space, cell);
+    buckets_.count(old_label.space, removed);
+    if (!has_row_in(rows, old_label.space, cell)) buckets_.unmark(old_label.space, cell);
   }
   return {old.place, old_label};
 }

@@ -21,8 +21,8 @@ struct RowLabel {
 /// Keeps the rows' labels in their slots, and a BucketIndex in step with them.
 class RowLabels {
  public:
-  /// Returns an empty label for an erasure, or an entry of another table.
-  RowLabel label_of(const Entry& entry);
+  /// Returns an empty label for an erasure, or an entry of another table. Parses the row unless its `object` is given.
+  RowLabel label_of(const Entry& entry, const causal::Object* object = nullptr);
   RowLabel label_of(const Index::Slot& slot) const;
   static BucketIndex::Id space_of(const Index::Slot& slot) { return slot.tag >> flag_bits; }
   static RowSummary summary_in(const Index::Slot& slot);

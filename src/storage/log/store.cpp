@@ -32,6 +32,13 @@ Result<> check_no_salvage(Files& files) {
   return {};
 }
 
+/// Verifies and decodes the bytes that were read from `place`.
+Result<Entry> open_entry(const Place& place, BytesView bytes) {
+  if (const auto entry = take_entry(bytes)) return *entry;
+  return fail(ErrorCode::storage_failed,
+              fmt::format("{} is damaged at byte {}", name_of(segment_prefix, place.segment), place.offset));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Store>> Store::open(std::unique_ptr<Files> files, const LogOptions& options) {
@@ -154,23 +161,25 @@ Result<> Store::save_manifest(std::vector<Engine::Record> records) {
 
 // --- Changes ----------------------------------------------------------------------------------
 
-Result<> Store::insert(TableId table, const ring::Key& key, BytesView row) {
+Result<> Store::insert(TableId table, const ring::Key& key, BytesView row, const causal::Object* object) {
   has_vote_ |= ring::is_register(key.kind);
-  return write({.table = table, .id = free_id(table, key.token), .erased = false, .key = key.bytes, .row = row});
+  return write({.table = table, .id = free_id(table, key.token), .erased = false, .key = key.bytes, .row = row},
+               object);
 }
 
-Result<> Store::update(TableId table, const ring::Key& key, BytesView row) {
+Result<> Store::update(TableId table, const ring::Key& key, BytesView row, const causal::Object* object) {
   has_vote_ |= ring::is_register(key.kind);
-  const auto slot = only_slot(table, key.token);
-  SlotId id = slot ? slot->id : SlotId{};
-  if (!slot) {
+  SlotId id{key.token};
+  if (index(table).has_ordinal(key.token)) {
     Bytes bytes;
     const auto found = find(table, key, bytes);
     if (!found) return std::unexpected(found.error());
     ensure(found->has_value(), "an update of what is not there");
     id = (*found)->id;
   }
-  return write({.table = table, .id = id, .erased = false, .key = key.bytes, .row = row});
+  auto written = write({.table = table, .id = id, .erased = false, .key = key.bytes, .row = row}, object);
+  ensure(!written || changes_.back().before, "an update of what is not there");
+  return written;
 }
 
 Result<bool> Store::erase(TableId table, const ring::Key& key) {
@@ -184,17 +193,18 @@ Result<bool> Store::erase(TableId table, const ring::Key& key) {
   return true;
 }
 
-Result<> Store::write(const Entry& entry) {
+Result<> Store::write(const Entry& entry, const causal::Object* object) {
   ensure(in_transaction_, "a change outside of a transaction");
   if (frame_.size() + entry.key.size() + entry.row.size() > frame_bytes_max)
     return fail(ErrorCode::disk_full, "so much does not fit into one transaction");
   Place place = frame_place();
   place.offset += static_cast<std::uint32_t>(frame_.size());
   place.size = append_entry(frame_, entry);
-  if (entry.table.kind == TableId::Kind::rows && ring::classify(entry.key) == ring::KeyKind::chunk)
-    chunks_.push_back(place);
-  const BytesView key = BytesView(frame_).substr(frame_.size() - entry.row.size() - entry.key.size(), entry.key.size());
-  set(entry.table, entry.id, entry.erased ? Place{} : place, labels_.label_of(entry), entry.is_item() ? key : "");
+  const ring::KeyKind kind = ring::classify(entry.table == rows_table ? entry.key : BytesView());
+  if (kind == ring::KeyKind::chunk) chunks_.push_back(place);
+  const BytesView key(frame_.data() + frame_.size() - entry.row.size() - entry.key.size(), entry.key.size());
+  set(entry.table, entry.id, entry.erased ? Place{} : place, labels_.label_of(entry, object),
+      ring::is_item(kind) ? key : BytesView());
   return {};
 }
 
@@ -250,6 +260,7 @@ std::optional<Index::Slot> Store::only_slot(TableId table, Token token) const {
 // --- Reading ----------------------------------------------------------------------------------
 
 const Index& Store::index(TableId table) const {
+  if (!indexes_.empty() && indexes_.begin()->first == table) return indexes_.begin()->second;  // the rows
   static const Index empty;
   const auto found = indexes_.find(table);
   return found == indexes_.end() ? empty : found->second;
@@ -298,17 +309,19 @@ Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, By
         return Entry{.table = table, .id = slot.id, .key = key.bytes, .row = bytes};
       if (pieces.is_deferred()) return deferred();
     }
+    if (const BytesView cached = log_->cached(slot.place); !cached.empty()) return open_entry(slot.place, cached);
     return read(slot.place, bytes, key.kind == ring::KeyKind::chunk ? Reader::bulk : Reader::request);
   };
   Result<std::optional<Entry>> found;
   index(table).visit_from({key.token}, [&](const Index::Slot& slot) {
     if (slot.id.token != key.token) return false;
     auto entry = read_slot(slot);
-    if (!entry)
+    if (entry && entry->key != key.bytes) return true;
+    if (entry)
+      *found = *entry;
+    else
       found = std::unexpected(std::move(entry.error()));
-    else if (entry->key == key.bytes)
-      found = *entry;
-    return entry && entry->key != key.bytes;
+    return false;
   });
   return found;
 }
@@ -318,10 +331,7 @@ Result<Entry> Store::read(const Place& place, Bytes& bytes, Reader reader) {
     bytes.assign(frame_, place.offset - frame_place().offset, place.size);
   else if (auto got = log_->read(place, bytes, reader); !got)
     return std::unexpected(std::move(got.error()));
-  BytesView rest = bytes;
-  if (const auto entry = take_entry(rest)) return *entry;
-  return fail(ErrorCode::storage_failed,
-              fmt::format("{} is damaged at byte {}", name_of(segment_prefix, place.segment), place.offset));
+  return open_entry(place, bytes);
 }
 
 }  // namespace starling::storage::log

@@ -27,14 +27,14 @@ class Store {
   /// Makes all commits durable.
   Result<> sync() { return log_->sync(); }
 
-  /// Adds a key that the table does not have.
-  Result<> insert(TableId table, const ring::Key& key, BytesView row);
+  /// Adds a key that the table does not have. `object` is the decoded row, if the caller has it.
+  Result<> insert(TableId table, const ring::Key& key, BytesView row, const causal::Object* object = nullptr);
   /// Replaces the row of an existing key.
-  Result<> update(TableId table, const ring::Key& key, BytesView row);
+  Result<> update(TableId table, const ring::Key& key, BytesView row, const causal::Object* object = nullptr);
   /// Removes a key. Returns false if it does not exist.
   Result<bool> erase(TableId table, const ring::Key& key);
   /// Writes an entry whose id the caller has already resolved.
-  Result<> write(const Entry& entry);
+  Result<> write(const Entry& entry, const causal::Object* object = nullptr);
   /// Removes all keys with tokens in [first, last].
   Result<> erase_range(TableId table, Token first, Token last);
 
@@ -42,7 +42,7 @@ class Store {
   void expect(TableId table, std::span<const Token> tokens);
   /// See Engine::prefetch().
   Result<> prefetch(std::span<const Token> tokens);
-  /// Returns the entry of a key, as a view into `bytes`. For `suffices`, see Engine::view_or_outline().
+  /// Returns the entry of a key, as a view into `bytes` or the cache. For `suffices`, see Engine::view_or_outline().
   Result<std::optional<Entry>> find(TableId table, const ring::Key& key, Bytes& bytes,
                                     const Engine::OutlineTest& suffices = {});
   /// Returns the entry at `place`, as a view into `bytes`.
