@@ -34,6 +34,11 @@ void ReadBacklog::end_sample(Instant now) {
   measured_ = now;
 }
 
+/// One slow read cannot tell a slow disk from a disk that has paused. The pace at which the backlog ends can.
+void ReadBacklog::on_drained(Instant now) {
+  time_per_read_ = std::min(time_per_read_, (now - shrank_) / (outstanding_min - outstanding_drained));
+}
+
 bool ReadBacklog::is_measured(Instant now) const { return measured_ && now < *measured_ + measurement_lifetime; }
 
 Duration ReadBacklog::delay(Instant now) const {

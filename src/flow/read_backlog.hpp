@@ -25,6 +25,8 @@ class ReadBacklog {
   void on_answered(port::Ticket ticket, Instant now) {
     outstanding_ -= outstanding_ > 0 ? 1 : 0;
     if (sample_ && sample_->ticket == ticket) end_sample(now);
+    if (outstanding_ == outstanding_min) shrank_ = now;
+    if (outstanding_ == outstanding_drained) on_drained(now);
   }
 
   /// Returns whether a further read should be refused. As at a Gate, a burst may wait longer than a standing backlog.
@@ -37,6 +39,7 @@ class ReadBacklog {
  private:
   /// Fewer reads are no backlog, however slow they are: they may wait for one bad sector, or for one commit.
   static constexpr std::int64_t outstanding_min = 32;
+  static constexpr std::int64_t outstanding_drained = 8;
 
   struct Sample {
     port::Ticket ticket;
@@ -49,6 +52,7 @@ class ReadBacklog {
 
   void on_backlog(port::Ticket ticket, Instant now, const std::optional<port::Ticket>& write);
   void end_sample(Instant now);
+  void on_drained(Instant now);
   bool is_measured(Instant now) const;
   Duration delay_max(Instant now) const;
 
@@ -57,6 +61,7 @@ class ReadBacklog {
   Duration time_per_read_{};
   std::optional<Instant> measured_;  ///< when `time_per_read_` was
   Instant began_;                    ///< the present series of measurements
+  Instant shrank_;                   ///< when the reads last fell to `outstanding_min`
 };
 
 }  // namespace starling::flow

@@ -32,6 +32,17 @@ TEST_CASE("reads that wait for one commit are no backlog, unless the commit hang
   }
 }
 
+TEST_CASE("a disk that has paused is no longer taken for slow once its reads finish quickly") {
+  for (const Duration per_read : {Duration(20us), Duration(5ms)}) {
+    ReadBacklog backlog;
+    for (std::uint64_t read = 0; read < 64; ++read) backlog.on_submitted(read_number(read), {});
+    Instant now{200ms};
+    for (std::uint64_t read = 0; read < 64; ++read) backlog.on_answered(read_number(read), now = now + per_read);
+    for (std::uint64_t read = 0; read < 64; ++read) backlog.on_submitted(read_number(read), now);
+    CHECK(backlog.is_too_long(now) == (per_read == 5ms));
+  }
+}
+
 TEST_CASE("a burst of reads may wait longer than a standing backlog, however many others find their rows in memory") {
   constexpr std::uint64_t queued = 200;
   ReadBacklog backlog;
