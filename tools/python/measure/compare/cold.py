@@ -11,7 +11,7 @@ import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any
 
 from lab import page_cache
@@ -26,6 +26,7 @@ from measure.compare.report import say
 from measure.load import KVBENCH, bench, run_bench
 
 HOT_KEYS = 100  # they fit in page_cache.SPARED_BYTES
+RETURNED_BYTES_PER_SECOND = 200e6  # of freed memory, from a virtual machine to its host
 PROBE_RATE = 200
 PROBE = ("--rate", PROBE_RATE, "--connections", 6, "--pipeline", 8)
 Report = dict[str, Any]  # of kvbench
@@ -108,11 +109,18 @@ class ColdRun:
                          reads=((self.device.reads() or 0) - reads) / report["done"],
                          sent=sent.total() / report["done"])
 
+    @contextlib.contextmanager
+    def cooled(self, spared: Collection[pathlib.Path] = ()) -> Iterator[None]:
+        """Empties a full page cache, and waits: a virtual disk can pause while the host takes that memory back."""
+        with page_cache.emptied(self.directory, spared):
+            time.sleep(len(self.cluster.members) * self.samples.data_bytes / RETURNED_BYTES_PER_SECOND)
+            yield
+
     def warm_and_cold(self, *loads: Load) -> None:
         page_cache.fill(self.directory)
         for load in loads:
             self.request_costs(f"warm {load.name}", load)
-        with page_cache.emptied(self.directory):
+        with self.cooled():
             for load in loads:
                 self.request_costs(f"cold {load.name}", load)
 
@@ -129,7 +137,7 @@ class ColdRun:
         page_cache.fill(self.directory)
         with self.beside_gets():
             self.probe("beside warm")
-        with page_cache.emptied(self.directory, hot_files), self.beside_gets():
+        with self.cooled(hot_files), self.beside_gets():
             self.probe("beside cold")
 
     def copies(self) -> None:
