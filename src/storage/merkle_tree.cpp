@@ -64,6 +64,11 @@ RowShare share_of(Token token, const causal::Object& object) {
   return share;
 }
 
+RowShare share_of(Token token, causal::Dot only, bool tombstone) {
+  if (tombstone && !planted(Bug::tombstone_counted)) return {.spent = 1};
+  return {.sum = hash_of(token, only), .live = 1, .spent = tombstone ? 1U : 0U};
+}
+
 MerkleTree::MerkleTree(TokenRange partition) : MerkleTree(partition, std::min(bits_max, token_bits(partition))) {}
 
 MerkleTree::MerkleTree(TokenRange partition, std::uint32_t bits)

@@ -30,6 +30,8 @@ struct RowShare {
   std::uint64_t expiry{};  ///< causal::next_expiry()
 };
 RowShare share_of(Token token, const causal::Object& object);
+/// Returns the share of a row with one sibling that never expires.
+RowShare share_of(Token token, causal::Dot only, bool tombstone);
 
 /// The Merkle tree of one partition: says in one number whether two replicas hold the same live
 /// siblings, and in a few more where they differ (Merkle 1987; Dynamo §4.7).

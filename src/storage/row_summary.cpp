@@ -24,7 +24,7 @@ RowSummary summary_of_single(const causal::Sibling& only) {
 
 RowShare RowSummary::share(Token token) const {
   RowShare share{.sum = actor_or_sum, .live = n_or_live, .spent = spent ? 1U : 0U};
-  if (single) share = share_of(token, {.siblings = {{.dot = *only_dot(), .tombstone = spent}}});
+  if (single) share = share_of(token, *only_dot(), spent);
   share.expiry = expiry_s <= 1 ? expiry_s : std::uint64_t{expiry_s} * 1000;
   return share;
 }

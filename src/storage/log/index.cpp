@@ -108,20 +108,33 @@ Place Index::find(SlotId id) const {
 }
 
 /// Prefetches in separate loops: TLB misses overlap only with no search between them.
-void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const {
+void Index::search_all(std::size_t count, const auto& id_at, const auto& take) const {
   std::array<Position, 32> positions;
-  for (std::size_t done = 0; done < ids.size(); done += positions.size()) {
-    const auto some = ids.subspan(done, std::min(positions.size(), ids.size() - done));
-    for (std::size_t i = 0; i < some.size(); ++i) positions[i] = guess_leaf(some[i]);
-    for (std::size_t i = 0; i < some.size(); ++i)
-      prefetch_around(branches_[positions[i].branch].children, positions[i].leaf);
-    for (std::size_t i = 0; i < some.size(); ++i) positions[i] = guess_slot(positions[i], some[i]);
-    for (std::size_t i = 0; i < some.size(); ++i) prefetch_around(leaf_at(positions[i]), positions[i].slot);
-    for (std::size_t i = 0; i < some.size(); ++i) {
-      const Position at = position_from(positions[i], some[i]);
-      places[done + i] = holds(at, some[i]) ? leaf_at(at)[at.slot].place : Place{};
+  for (std::size_t done = 0; done < count; done += positions.size()) {
+    const std::size_t some = std::min(positions.size(), count - done);
+    for (std::size_t i = 0; i < some; ++i) positions[i] = guess_leaf(id_at(done + i));
+    for (std::size_t i = 0; i < some; ++i) prefetch_around(branches_[positions[i].branch].children, positions[i].leaf);
+    for (std::size_t i = 0; i < some; ++i) positions[i] = guess_slot(positions[i], id_at(done + i));
+    for (std::size_t i = 0; i < some; ++i) prefetch_around(leaf_at(positions[i]), positions[i].slot);
+    for (std::size_t i = 0; i < some; ++i) {
+      const SlotId id = id_at(done + i);
+      const Position at = position_from(positions[i], id);
+      take(done + i, holds(at, id) ? &leaf_at(at)[at.slot] : nullptr);
     }
   }
+}
+
+void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const {
+  const auto id_at = [&](std::size_t i) { return ids[i]; };
+  search_all(ids.size(), id_at, [&](std::size_t i, const Packed* slot) { places[i] = slot ? slot->place : Place{}; });
+}
+
+[[gnu::flatten]] void Index::find_unshared(std::span<Slot> slots) const {
+  const auto id_at = [&](std::size_t i) { return SlotId{slots[i].id.token}; };
+  search_all(slots.size(), id_at, [&](std::size_t i, const Packed* slot) {
+    const auto other = displaced_tags_.lower_bound(id_at(i));
+    if (slot && (other == displaced_tags_.end() || other->first.token != slot->token)) slots[i] = unpack(*slot);
+  });
 }
 
 Index::Slot Index::exchange(const Slot& next) {

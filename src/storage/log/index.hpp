@@ -30,6 +30,8 @@ class Index {
   Place find(SlotId id) const;
   /// Looks up many ids, overlapping their cache misses.
   void find_all(std::span<const SlotId> ids, std::span<Place> places) const;
+  /// Completes slots of which only the token is set, likewise. Skips a token that is missing or has an ordinal.
+  void find_unshared(std::span<Slot> slots) const;
   /// Returns the previous place. An empty `place` removes the id.
   Place set(SlotId id, Place place) { return exchange({id, place}).place; }
   /// The same with a tag. Returns the previous slot.
@@ -106,6 +108,8 @@ class Index {
   Position guess_slot(Position guess, SlotId id) const;
   Position position_from(Position near, SlotId id) const;
   Position position_of(SlotId id) const;
+  /// Calls `take(i, slot)` with the slot of each `id_at(i)`, or with null.
+  void search_all(std::size_t count, const auto& id_at, const auto& take) const;
   bool holds(const Position& at, SlotId id) const;
   Found& cached(SlotId id) const { return found_[id.token.value % found_.size()]; }
   const std::vector<Packed>& leaf_at(const Position& at) const {
