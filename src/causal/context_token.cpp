@@ -43,6 +43,16 @@ Bytes seal_context(const Secret& secret, Token key, const VersionVector& seen) {
   return token;
 }
 
+Bytes seal_contexts(const Secret& secret, std::span<const Token> keys, const VersionVector& seen) {
+  const Bytes vector = encode(seen);
+  ByteWriter out(keys.size() * (sizeof(Mac) + vector.size()));
+  for (const Token key : keys) {
+    out.bytes(view(mac_of_context(secret, key, vector)));
+    out.bytes(vector);
+  }
+  return std::move(out).take();
+}
+
 Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token) {
   if (token.empty()) return VersionVector{};
   if (token.size() > context_bytes_max)

@@ -16,6 +16,8 @@ inline constexpr std::size_t context_bytes_max = 64 * 1024;
 /// empty vector it is never empty: who has read that there was nothing must not be taken for one
 /// who has not read, or a delete that found nothing would erase what came since.
 Bytes seal_context(const Secret& secret, Token key, const VersionVector& seen);
+/// Returns the contexts of several keys with one version vector, end to end.
+Bytes seal_contexts(const Secret& secret, std::span<const Token> keys, const VersionVector& seen);
 
 /// `bad_context` for one of another key, of another cluster, forged, cut short or too long (64 KiB).
 /// An empty token is the empty context: "I have seen nothing".
