@@ -53,15 +53,20 @@ inline std::optional<ItemNames> split_item(BytesView key) {
                    key.substr(0, end)};
 }
 
+/// Returns the token of an item, given any token of its collection.
+inline Token item_token(Token collection, BytesView key) {
+  constexpr std::uint64_t own_bits = UINT64_MAX >> collection_token_bits;
+  return {(collection.value & ~own_bits) | (hash64(key) & own_bits)};
+}
+
 /// Returns the token of an encoded key of any kind. That of a collection prefix is in the collection's partition.
 inline Token token_of(BytesView key) {
-  constexpr std::uint64_t own_bits = UINT64_MAX >> collection_token_bits;
   const auto item = split_item(key);
   if (!item) return {hash64(key)};
   // Clients find a collection's replicas without knowing whether its items are atomic.
   const std::uint64_t collection =
       classify(key) == KeyKind::item ? hash64(item->prefix) : hash64(with_item_kind(Bytes(item->prefix), false));
-  return {(collection & ~own_bits) | (hash64(key) & own_bits)};
+  return item_token({collection}, key);
 }
 
 /// A range of one collection's sort keys, and the direction in which to visit it.
@@ -72,6 +77,9 @@ struct ItemRange {
   bool reverse{};
 
   bool contains(BytesView sort_key) const { return start <= sort_key && (end.empty() || sort_key < end); }
+  bool contains_key(BytesView key) const {
+    return key.starts_with(collection) && contains(key.substr(collection.size()));
+  }
   bool empty() const { return !contains(start); }
   /// Returns the hash that names the range in signals.
   std::uint64_t id() const { return hash_words(hash64(collection), hash64(start), hash64(end)) | 1; }

@@ -30,9 +30,11 @@ Result<Result<ring::Key>> RowPage::read(Engine& engine, const Visitor& visit) co
 }
 
 Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& visit) const {
-  ring::Key looked_at = after.bytes.empty() ? ring::Key{.bytes = {}, .token = first} : after;
-  const ring::Key start = looked_at;
-  ring::Key key;  // Its memory and that of `looked_at` are used in turns.
+  const ring::Key start = after.bytes.empty() ? ring::Key{.bytes = {}, .token = first} : after;
+  const ring::KeyKind item_kind = ring::classify(items != nullptr ? BytesView(items->collection) : BytesView());
+  ring::Key keys[2] = {start, {}};  // used in turns, so that no row allocates
+  ring::Key* looked_at = &keys[0];
+  ring::Key* key = &keys[1];
   std::size_t visited = 0;
   std::size_t visited_bytes = 0;
   std::size_t taken = 0;
@@ -48,13 +50,14 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
   };
   const auto is_full = [&] {
     return too_large || taken == rows_max || visited == visits_max || visited_bytes >= visited_bytes_max ||
-           (visited > 0 && looked_at.token > last_declined);
+           (visited > 0 && looked_at->token > last_declined);
   };
   const auto fits = [&](std::size_t row_bytes) {
     too_large = !names_only && taken > 0 && taken_bytes + row_bytes > bytes_max;
     return !is_full();
   };
-  RowFilter filter{.prefix = prefix, .names_only = names_only, .fits = fits, .rows_expected = rows_max, .skips = skips};
+  RowFilter filter{.prefix = prefix, .names_only = names_only, .rows_expected = rows_max, .skips = skips};
+  filter.fits = std::cref(fits);
   const auto declines = [&](Token token) {
     if (token > last_declined) return false;
     if (++declined == declined_max) last_declined = token;
@@ -70,11 +73,12 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
   const auto each = [&](Token token, BytesView bytes, BytesView row) {
     if (is_full()) return ends();
     visited_bytes += row.size();
-    key.bytes.assign(bytes);
-    key.token = token;
-    key.kind = ring::classify(bytes);
+    if (key->bytes.size() != bytes.size()) key->bytes.resize(bytes.size());
+    bytes.copy(key->bytes.data(), bytes.size());
+    key->token = token;
+    key->kind = items != nullptr ? item_kind : ring::classify(bytes);
     if (items != nullptr ? !row.empty() : filter.matches(bytes)) {
-      auto verdict = visit(key, row);
+      auto verdict = visit(*key, row);
       if (!verdict && damage == Damage::fails) {
         // To pass over it would be to say that there is no such key.
         broken = std::move(verdict.error());
@@ -92,14 +96,14 @@ Result<Result<ring::Key>> RowPage::read_rows(Engine& engine, const RowVisitor& v
     return Engine::Visit::go_on;
   };
   const bool filters = engine.has_summaries() || !prefix.empty() || names_only || skips != nullptr;
-  auto scanned = items != nullptr ? engine.scan_items(*items, filter, each)
-                 : filters        ? engine.scan_beginning(filter, start, last, each)
-                                  : engine.scan(start, last, each);
+  auto scanned = items != nullptr ? engine.scan_items(*items, filter, std::cref(each))
+                 : filters        ? engine.scan_beginning(filter, start, last, std::cref(each))
+                                  : engine.scan(start, last, std::cref(each));
   if (is_deferred(scanned) && (is_full() || visited >= short_page_rows_min || visited_bytes >= short_page_bytes_min))
-    return looked_at;
+    return *looked_at;
   if (!scanned) return std::unexpected(std::move(scanned.error()));
   if (broken) return Result<ring::Key>(std::unexpected(*std::move(broken)));
-  return ended_early ? std::move(looked_at) : ring::Key{};
+  return ended_early ? std::move(*looked_at) : ring::Key{};
 }
 
 }  // namespace starling::storage

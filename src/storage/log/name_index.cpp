@@ -57,7 +57,7 @@ NamePosition find_name(BytesView lower_bound, BytesView coded, BytesView name) {
 }
 
 /// Returns the names of a block as views into `buffer`.
-std::vector<BytesView> decode_names(BytesView lower_bound, BytesView coded, Bytes& buffer) {
+[[gnu::flatten]] std::vector<BytesView> decode_names(BytesView lower_bound, BytesView coded, Bytes& buffer) {
   std::size_t bytes = 0;
   for (ByteReader in(coded); !in.finished();) {
     const auto [shared, rest] = CodedName::read(in);
@@ -67,11 +67,12 @@ std::vector<BytesView> decode_names(BytesView lower_bound, BytesView coded, Byte
   std::vector<BytesView> names;
   names.reserve(block_names_max);
   char* at = buffer.data();
+  const char* previous = lower_bound.data();
   for (ByteReader in(coded); !in.finished();) {
     const auto [shared, rest] = CodedName::read(in);
-    (names.empty() ? lower_bound : names.back()).copy(at, shared);
-    rest.copy(at + shared, rest.size());
-    at += names.emplace_back(at, shared + rest.size()).size();
+    names.emplace_back(at, shared + rest.size());
+    at = std::copy_n(std::exchange(previous, at), shared, at);
+    at = std::copy_n(rest.data(), rest.size(), at);
   }
   return names;
 }

@@ -110,8 +110,9 @@ class Store {
   std::span<const Place> places_of(TableId table, std::span<const Token> tokens);
   /// Changes a slot, and with an `item`, which is a key in the frame, the name index and the collection's size.
   void set(TableId table, SlotId id, Place place, const RowLabel& label, BytesView item = {});
-  void visit_items(const ring::ItemRange& keys, std::size_t expected,
-                   const std::function<bool(BytesView key, Token token)>& visit);
+  using ItemVisitor = std::function<bool(std::span<const BytesView> keys, std::span<const Index::Slot> slots)>;
+  /// Visits a range in batches. A slot has only its token if Index::find_unshared() skips it.
+  void visit_items(const ring::ItemRange& range, std::size_t expected, const ItemVisitor& visit);
   Result<> erase_items(Token first, Token last);
   Result<> measure_collections();
 
