@@ -8,12 +8,14 @@
 #include <vector>
 
 #include "base/address.hpp"
+#include "base/boxed.hpp"
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
 #include "causal/dot.hpp"
+#include "format/item_page.hpp"
 #include "format/key.hpp"
 #include "port/atomic.hpp"
 #include "port/backup.hpp"
@@ -96,6 +98,8 @@ struct QueryRequest {
   std::optional<Duration> timeout{};
   /// As in GetRequest. The reply then also has the `deleted` items whose delete is in doubt, which need another.
   std::optional<QuorumLevel> for_write{};
+  bool packs{};          ///< the caller reads ScanReply::packed too
+  bool contexts = true;  ///< false: the caller has no use for them
 };
 /// Waits until items of a range have writes that `position` does not cover, and returns their present states in a
 /// ScanReply: a deleted item has no values, and the cursor is the next position. After the timeout there are no items.
@@ -184,6 +188,7 @@ struct ScanReply {
   Bytes cursor;           ///< empty: that was the last page
   std::uint64_t count{};  ///< of a QueryRequest that counts
   bool more{};            ///< a watch has not caught up
+  Boxed<format::ItemPage> packed{};  ///< in place of `items`, only if QueryRequest::packs
 };
 struct MemberInfo {
   wire::MemberUpdate update;

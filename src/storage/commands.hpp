@@ -12,6 +12,7 @@
 #include "base/ids.hpp"
 #include "causal/object.hpp"
 #include "format/backup_formats.hpp"
+#include "format/item_page.hpp"
 #include "format/key.hpp"
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
@@ -168,6 +169,7 @@ struct ScanAnswer {
   std::vector<std::uint32_t> confirmed{};
   causal::Seen seen{};  ///< of the partition, abbreviated, if ItemScan::reports_seen()
   bool lacks_deletes{};  ///< items may have been deleted since ItemScan::changed_since that it cannot name
+  Boxed<format::ItemPage> packed{};  ///< in place of `rows`, see ItemScan::packs; their context is that of `absent`
 };
 
 /// Returns the sizes of the clients' buckets from counters, without reading rows. Counts as a read.
