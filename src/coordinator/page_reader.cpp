@@ -150,6 +150,10 @@ Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) 
   if (auto sound = check_page(page, {scan.partition, scan.after}, ring, round_->order()); !sound) return sound;
   const bool confirms_last = round_->asking.needed() == 2 && !pages.empty() && !page.confirmed.empty();
   if (confirms_last && absorb_confirmation(pages.front(), page)) return {};
+  if (scan.items && !pages.empty()) {
+    storage::unpack(pages.front(), scan.items->range);
+    storage::unpack(page, scan.items->range);
+  }
   auto sound = pages.empty() ? add_confirmed(page, {}) : add_confirmed(page, pages.front().rows, round_->order());
   if (!sound) return sound;
   if (!scan.ranges.empty())
@@ -220,7 +224,7 @@ void PageBudget::spend(const port::ScanReply::Item& item) {
   spend(item.key.size() + item.collection.size() + item.context.size() + item.receipts.size(), item.values);
 }
 
-Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only, const Step& step) {
+Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only, const Step& step, bool signs) {
   if (ring::is_register(row.key.kind)) return show_register(row, names_only, step.view.time);
   if (!names_only) row.object = causal::first_part(std::move(row.object), shown_bytes_max);
   auto shown = show_values(row.object, row.key, step.view);
@@ -230,9 +234,9 @@ Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only
   return port::ScanReply::Item{
       .key = Bytes(row.key.key()),
       .values = std::move(shown->values),
-      .context = causal::seal_context(step.signing_secret(), row.key.token, row.object.context),
+      .context = signs ? causal::seal_context(step.signing_secret(), row.key.token, row.object.context) : Bytes(),
       .ttls_ms = shown->ttls_ms(step.view.time),
-      .deadlines = shown->deadlines,
+      .deadlines = std::move(shown->deadlines),
       .deleted = deleted};
 }
 

@@ -35,7 +35,7 @@ class PageReader {
     Epoch version;                             ///< of the partition
     std::uint32_t confirmers{};                ///< replicas to ask once the first page is here
     bool stalled{};                            ///< too few can answer until all go by the same ring
-    std::vector<storage::ScanAnswer> pages{};  ///< two that are equal may have become one
+    std::vector<storage::ScanAnswer> pages{};  ///< two that are equal may become one; only a sole one is packed
     std::vector<std::uint32_t> places{};       ///< of the replicas that have answered, in the order of their pages
 
     RowOrder order() const { return {scan.items ? &scan.items->range : nullptr}; }
@@ -89,7 +89,8 @@ struct PageBudget {
 };
 
 /// Returns a joined row as a client sees it, marked as `deleted` if no value is visible. Takes the values out of it.
-Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only, const Step& step);
+/// Without `signs`, a plain key gets no context.
+Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only, const Step& step, bool signs = true);
 
 /// Replaces the proposals in a register's row by the result of a linearizable read. It must not be stored.
 void set_chosen(causal::Object& row, wire::AtomicResult state);

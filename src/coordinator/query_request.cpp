@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
+#include "base/ensure.hpp"
+#include "causal/context_token.hpp"
 
 namespace starling::coordinator {
 
@@ -32,8 +34,14 @@ QueryRequest::QueryRequest(port::ClientToken client, port::QueryRequest request,
     : ItemReader(request.r, request.shows == Shows::count ? 0 : request.limit, step),
       client_(client),
       shows_(request.shows),
+      packs_(request.packs && shows_ == Shows::values && !request.for_write),
+      signs_(request.contexts && shows_ != Shows::count),
       for_write_(request.for_write.has_value()),
       range_(std::move(request.range)) {}
+
+Progress QueryRequest::read_next(Step& step) {
+  return read_items({.range = range_, .packs = packs_ && reached_.empty()}, shows_ != Shows::values, step);
+}
 
 Progress QueryRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
   // An item whose delete has reached only some of these replicas is still reported to a write, which repeats it.
@@ -45,13 +53,29 @@ Progress QueryRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& st
   return ItemReader::on_pages(std::move(pages), step);
 }
 
+/// Makes a packed page the reply, if it needs neither cutting nor a further round. Returns whether it did.
+bool QueryRequest::take_packed(storage::ScanAnswer& page, const Step& step) {
+  ensure(reply_.items.empty() && page.rows.empty(), "packed items stand alone");
+  const format::ItemPage& items = *page.packed;
+  if (items.size() > budget_.rows || (items.size() < budget_.rows && !page.complete_to.bytes.empty())) return false;
+  std::vector<Token> tokens(items.size());
+  for (std::size_t i = 0; i < tokens.size(); ++i) tokens[i] = items[i].token;
+  page.packed->contexts = causal::seal_contexts(step.signing_secret(), tokens, page.absent.context);
+  if (items.payload_bytes() + items.contexts.size() > budget_.bytes) return false;
+  reply_.packed = std::move(page.packed);
+  reached_ = page.complete_to.key();
+  return true;
+}
+
 Progress QueryRequest::on_items(storage::ScanAnswer joined, Step& step) {
+  if (joined.packed && take_packed(joined, step)) return finish(step);
+  storage::unpack(joined, range_);
   if (shows_ != Shows::count) reply_.items.reserve(std::min<std::size_t>(budget_.rows, joined.rows.size()));
   for (storage::ScannedRow& row : joined.rows) {
     const bool needs_delete = unreplicated_.contains(row.key);
     if (!row.object.live() && !needs_delete) continue;
     if (budget_.full()) return finish(step);
-    auto item = show_row(row, shows_ != Shows::values, step);
+    auto item = show_row(row, shows_ != Shows::values, step, signs_);
     if (!item) return give_up(std::move(item.error()), step);
     reached_ = item->key;
     if (item->deleted && !needs_delete) continue;

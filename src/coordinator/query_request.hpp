@@ -14,14 +14,17 @@ class QueryRequest final : public ItemReader {
  private:
   using Shows = port::QueryRequest::Shows;
 
-  Progress read_next(Step& step) override { return read_items({range_}, shows_ != Shows::values, step); }
+  Progress read_next(Step& step) override;
   Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
   Progress on_items(storage::ScanAnswer joined, Step& step) override;
   Progress give_up(Error error, Step& step) override;
+  bool take_packed(storage::ScanAnswer& page, const Step& step);
   Progress finish(Step& step);
 
   port::ClientToken client_;
   Shows shows_;
+  bool packs_;
+  bool signs_;
   bool for_write_;
   std::set<ring::Key> unreplicated_;  ///< if so, the items with a write that one of the replicas lacks
   ring::ItemRange range_;             ///< of the next round

@@ -21,6 +21,18 @@ bool speaks_for(const storage::ScanAnswer& page, const ring::Key& key, RowOrder 
   return to_the_end(page) || !before(page.complete_to, key);
 }
 
+std::size_t count_rows(const storage::ScanAnswer& page) { return page.packed ? page.packed->size() : page.rows.size(); }
+
+/// Checks of packed items what check_page() checks of rows. If they are in order, their ends show their range.
+bool are_in_place(const format::ItemPage& items, const ring::Key& complete_to, const ring::ItemRange& range) {
+  const auto before = [&](BytesView a, BytesView b) { return range.reverse ? b < a : a < b; };
+  for (std::size_t i = 1; i < items.size(); ++i)
+    if (!before(items[i - 1].sort_key, items[i].sort_key)) return false;
+  const BytesView last = items[items.size() - 1].sort_key;
+  return range.contains(items[0].sort_key) && range.contains(last) &&
+         (complete_to.bytes.empty() || !before(complete_to.key(), last));
+}
+
 /// Drops the siblings that another replica has seen, and whose tombstone it has reaped. A replica that was rolled back
 /// can still have them.
 void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other, RowOrder before) {
@@ -64,7 +76,7 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
   const ring::Key* last = from.after.bytes.empty() ? nullptr : &from.after;
   const auto follows = [&](const ring::Key& key) {
     const ring::ItemRange* items = before.items;
-    if (items != nullptr && !(key.bytes.starts_with(items->collection) && items->contains(key.key()))) return false;
+    if (items != nullptr && !items->contains_key(key.bytes)) return false;
     return ring.partition_of(key.token) == from.partition && (last == nullptr || before(*last, key));
   };
   if (!to_the_end(page) && !follows(page.complete_to))
@@ -74,12 +86,18 @@ Result<void> check_page(const storage::ScanAnswer& page, const ScanCursor& from,
       return fail(ErrorCode::malformed, "a scan page has misplaced rows");
     last = &row.key;
   }
+  if (!page.packed) return {};
+  bool in_place = are_in_place(*page.packed, page.complete_to, *before.items);
+  for (std::size_t i = 0; i < page.packed->size(); ++i)
+    in_place &= ring.partition_of((*page.packed)[i].token) == from.partition;
+  if (!in_place) return fail(ErrorCode::malformed, "a scan page has misplaced rows");
   return {};
 }
 
 std::vector<std::uint64_t> digests_of(const storage::ScanAnswer& page) {
   std::vector<std::uint64_t> digests;
-  digests.reserve(page.rows.size());
+  digests.reserve(count_rows(page));
+  for (std::size_t i = 0; page.packed && i < page.packed->size(); ++i) digests.push_back((*page.packed)[i].digest);
   for (const auto& [key, object] : page.rows)
     digests.push_back(storage::scan_digest(storage::share_of(key.token, object)));
   return digests;
@@ -101,10 +119,11 @@ Result<void> add_confirmed(storage::ScanAnswer& page, std::span<const storage::S
 }
 
 bool absorb_confirmation(storage::ScanAnswer& first, const storage::ScanAnswer& page) {
-  const auto all = std::views::iota(std::size_t{0}, first.rows.size());
+  const auto all = std::views::iota(std::size_t{0}, count_rows(first));
   if (!page.rows.empty() || !to_the_end(page) || !std::ranges::equal(page.confirmed, all)) return false;
   if (!first.absent.context.covers(page.absent.context))
     for (storage::ScannedRow& row : first.rows) row.object.context.join(page.absent.context);
+  if (first.packed) first.absent.context.join(page.absent.context);
   first.seen.join(page.seen);
   return true;
 }

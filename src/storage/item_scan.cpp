@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
+#include <utility>
 
 #include "base/byte_stream.hpp"
+#include "base/ensure.hpp"
 #include "causal/codec.hpp"
+#include "storage/commands.hpp"
 
 namespace starling::storage {
 
@@ -26,6 +30,25 @@ ring::Key item_key(const ring::ItemRange& range, BytesView sort_key) {
   Bytes bytes = range.collection + Bytes(sort_key);
   const Token token = ring::token_of(bytes);
   return {std::move(bytes), token};
+}
+
+void unpack(ScanAnswer& page, const ring::ItemRange& range) {
+  if (!page.packed) return;
+  std::vector<ScannedRow> rows;
+  rows.reserve(page.packed->size() + page.rows.size());
+  for (std::size_t i = 0; i < page.packed->size(); ++i) {
+    const format::ItemPage::Item item = (*page.packed)[i];
+    auto object = causal::decode_object(item.object);
+    ensure(object.has_value(), "only valid rows are packed");
+    object->context = page.absent.context;
+    Bytes key;
+    key.reserve(range.collection.size() + item.sort_key.size());
+    key.append(range.collection).append(item.sort_key);
+    rows.push_back({{std::move(key), item.token, ring::KeyKind::item}, *std::move(object)});
+  }
+  std::ranges::move(page.rows, std::back_inserter(rows));
+  page.rows = std::move(rows);
+  page.packed = {};
 }
 
 Bytes encode(const WatchPass& pass) {

@@ -25,6 +25,8 @@ struct ItemScan {
   /// may add items whose new dots have been replaced since. The range goes forwards.
   std::optional<causal::Seen> changed_since{};
   WatchPass pass{};
+  /// Allows ScanAnswer::packed, if all rows of the page are simple (simple_item.hpp).
+  bool packs{};
 
   /// Returns whether the answer has ScanAnswer::seen.
   bool reports_seen() const { return changed_since || !names.empty(); }
@@ -33,7 +35,11 @@ struct ItemScan {
 
 ring::Key item_key(const ring::ItemRange& range, BytesView sort_key);
 
-/// Leaves out ItemScan::pass.
+struct ScanAnswer;
+/// Turns the page's packed items, if any, into its first rows.
+void unpack(ScanAnswer& page, const ring::ItemRange& range);
+
+/// Leaves out ItemScan::pass, and ItemScan::packs, which is only for the own node.
 Bytes encode(const ItemScan& scan);
 Bytes encode(const WatchPass& pass);
 /// Fails with `malformed`.

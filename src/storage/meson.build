@@ -4,7 +4,7 @@ storage_sources = files(
   'log/log_engine.cpp', 'log/recovery.cpp', 'log/free_space.cpp', 'log/salvage_log.cpp', 'log/saved_index.cpp', 'log/segment_cache.cpp', 'log/segment_copy.cpp', 'reserve.cpp', 'log/store.cpp', 'memory/memory_engine.cpp', 'partition_index.cpp', 'pending_changes.cpp', 'renaming.cpp', 'replaced_writes.cpp', 'row.cpp', 'row_page.cpp', 'salvage.cpp', 'seal.cpp',
   'bucket_index.cpp', 'item_changes.cpp', 'item_scan.cpp', 'reaped_items.cpp', 'shard_collections.cpp', 'seen_snapshot.cpp', 'spilled_retries.cpp', 'outline.cpp', 'command_order.cpp', 'row_summary.cpp', 'log/background_reads.cpp', 'log/entry_pieces.cpp',
   'log/row_labels.cpp', 'log/store_scan.cpp', 'sqlite/bucket_table.cpp',
-  'collection_sizes.cpp', 'log/name_index.cpp', 'log/store_items.cpp', 'sqlite/item_table.cpp',
+  'collection_sizes.cpp', 'log/name_index.cpp', 'log/store_items.cpp', 'simple_item.cpp', 'sqlite/item_table.cpp',
   'log/damage.cpp', 'log/files.cpp', 'log/log_reads.cpp', 'log/manifest.cpp', 'log/staged_log.cpp',
   'shard_full_disk.cpp', 'shard_hints.cpp', 'shard_pages.cpp', 'shard_partitions.cpp', 'shard_reads.cpp',
   'shard_recovery.cpp', 'shard_trees.cpp', 'sibling_limits.cpp', 'sqlite/check_mark.cpp', 'sqlite/checkpointer.cpp',

@@ -12,6 +12,7 @@
 #include "storage/row.hpp"
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
+#include "storage/simple_item.hpp"
 
 /// The commands of a shard that read a range of its rows, a page at a time.
 namespace starling::storage {
@@ -52,22 +53,29 @@ struct ScanReader {
   KnownRows& known;
   std::vector<ScannedRow>& rows;
   std::span<const Bytes> names{};  ///< ItemScan::names
+  format::ItemPage* packed{};      ///< if set, takes the rows before the first that is not simple
 
   /// Appends the page's rows that are in the ranges and not known.
   Result<Result<ring::Key>> read(RowPage page) const {
     std::size_t taken = 0;
     std::size_t bytes = 0;
     bool full = false;
+    const auto admit = [&](std::size_t row_bytes) {
+      bytes += row_bytes;
+      full = taken > 0 && (bytes > page.bytes_max || taken == page.rows_max);
+      if (!full) ++taken;
+      return !full;
+    };
     const RowPage::Visitor take = [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
       if (!known.empty() && known.confirm(share_of(key.token, object))) return Verdict::passed_over;
-      bytes += row_bytes + saved_by_compression(key, object);  // or the coordinator would discard most of the page
-      full = taken > 0 && (bytes > page.bytes_max || taken == page.rows_max);
-      if (full) return Verdict::no_room;
+      // Counts the original values, or the coordinator would discard most of the page.
+      if (!admit(row_bytes + saved_by_compression(key, object))) return Verdict::no_room;
+      if (rows.empty() && page.items != nullptr) rows.reserve(page.rows_max);
       rows.push_back({.key = key, .object = causal::fill(std::move(object), seen)});
-      ++taken;
       return Verdict::taken;
     };
     if (!names.empty()) return read_named(page, take);
+    if (packed != nullptr) return read_packed(page, admit, take);
     if (ranges.empty()) return page.read(engine, take);
     const format::ScanRange whole{page.first, page.last};
     for (const format::ScanRange& range : ranges) {
@@ -82,6 +90,21 @@ struct ScanReader {
       if (!(*complete_to)->bytes.empty()) return complete_to;
     }
     return ring::Key{};
+  }
+
+  Result<Result<ring::Key>> read_packed(const RowPage& page, const auto& admit, const RowPage::Visitor& take) const {
+    const std::size_t expected = std::min<std::size_t>(page.rows_max, 32);
+    return page.read_rows(engine, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
+      if (const auto item = rows.empty() ? as_simple_item(*page.items, key, row, seen.base()) : std::nullopt) {
+        if (!admit(row.size())) return Verdict::no_room;
+        if (packed->size() == 0) packed->reserve(expected, expected * (item->sort_key.size() + row.size()));
+        packed->push_back(*item);
+        return Verdict::taken;
+      }
+      auto object = decode_row(key.token, key.bytes, row);
+      if (!object) return std::unexpected(std::move(object.error()));
+      return take(key, *object, row.size());
+    });
   }
 
   /// Reads the named items of the page's range. The page ends early rather than wait for the disk twice.
@@ -170,11 +193,11 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   const bool outlines_chunks = !scan.ranges.empty() && scan.prefix.empty() && !scan.clients_only;
   if (scan.clients_only) page.skips = [](ring::KeyKind kind) { return kind != ring::KeyKind::client; };
   if (outlines_chunks) page.skips = [](ring::KeyKind kind) { return kind == ring::KeyKind::chunk; };
-  if (scan.prefix == ring::join_names(ring::reserved_bucket, ring::atomic_prefix)) {
+  if (!scan.items && scan.prefix == ring::join_names(ring::reserved_bucket, ring::atomic_prefix)) {
     page.prefix = {};  // the index knows a key's kind, whereas a prefix of several key spaces needs its name
     page.skips = [](ring::KeyKind kind) { return !ring::is_register(kind); };
   }
-  if (scan.prefix == ring::join_names(ring::reserved_bucket, ring::item_prefix)) {
+  if (!scan.items && scan.prefix == ring::join_names(ring::reserved_bucket, ring::item_prefix)) {
     const auto buckets = engine_->buckets();
     const auto holds_items = [&](const BucketIndex::Space& space) {
       return ring::is_item(ring::classify(space.prefix));
@@ -184,13 +207,18 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     page.skips = [](ring::KeyKind kind) { return !ring::is_item(kind); };
   }
   ScanReader reader{*engine_, scan.ranges, seen, known, answer.rows};
+  format::ItemPage packed;
   if (scan.items) {
     page.items = &scan.items->range;
     reader.names = scan.items->names;
-    if (known.empty()) answer.rows.reserve(scan.rows_max);
+    if (scan.items->packs && known.empty() && !scan.names_only) reader.packed = &packed;
   }
   auto complete_to = reader.read(page);
   if (outlines_chunks && complete_to && *complete_to) complete_to = reader.add_chunks(page, **complete_to);
+  if (packed.size() != 0) {
+    answer.packed = Boxed(std::move(packed));
+    if (!answer.rows.empty()) unpack(answer, scan.items->range);
+  }
   answer.confirmed = known.confirmed();
   return ending(std::move(complete_to), std::move(answer));
 }

@@ -3,9 +3,14 @@
 #include <fstream>
 #include <map>
 
+#include "causal/compressed.hpp"
+#include "causal/visibility.hpp"
 #include "contract/healing.hpp"
+#include "format/envelope.hpp"
 #include "storage/bucket_index.hpp"
+#include "storage/known_rows.hpp"
 #include "storage/row.hpp"
+#include "storage/simple_item.hpp"
 #include "storage/sqlite/salvage_file.hpp"
 
 /// Items in the engines: their order, their sizes, and their dense tokens.
@@ -111,6 +116,35 @@ FOR_EACH_DISK("ranges of items follow a model through shared tokens, rollbacks, 
   REQUIRE(disk.engine().erase_range(everywhere.first, everywhere.last));
   REQUIRE(disk.engine().commit());
   CHECK(disk.engine().buckets().value()->memory_bytes() == 0);
+}
+
+TEST_CASE("only an intact row that shows its stored value, with the partition's context, is packed") {
+  const ring::Key key = item_in("c", "k");
+  const ring::ItemRange range{ring::collection_prefix("b", "c")};
+  const auto up_to = [](std::uint64_t n) { return causal::VersionVector(std::vector{causal::Dot{{1}, n}}); };
+  const auto pack = [&](BytesView row) { return as_simple_item(range, key, row, up_to(2)); };
+  const Bytes row = row_with(key, {.value = "v"});
+  CHECK(pack(row).value().sort_key == "k");
+  CHECK(pack(row).value().value == "v");
+  CHECK(pack(row).value().digest == scan_digest(share_of(key.token, decode_row(key.token, key.bytes, row).value())));
+  CHECK_FALSE(as_simple_item(range, {key.atomic_item().bytes, key.token}, row, up_to(2)));
+  for (std::size_t at = 0; at < row.size(); ++at) {
+    Bytes damaged = row;
+    damaged[at] ^= 1;
+    CHECK_FALSE(pack(damaged));
+  }
+  for (const auto& other : {causal::Sibling{.tombstone = true},
+                            {.flags = causal::touch_flag},
+                            {.flags = causal::compressed_flag},
+                            {.expires = 1},
+                            {.value = Bytes(format::envelope_magic)},
+                            {.value = Bytes(3000, 'v')}})
+    CHECK_FALSE(pack(row_with(key, other)));
+  const auto write = [](std::uint64_t n) { return causal::Sibling{.dot = {{1}, n}}; };
+  CHECK(pack(encode_row(key.token, {{write(2)}, {}})));
+  CHECK_FALSE(pack(encode_row(key.token, {{write(3)}, {}})));
+  CHECK_FALSE(pack(encode_row(key.token, {{write(1)}, up_to(3)})));
+  CHECK_FALSE(pack(encode_row(key.token, {{write(1), write(2)}, {}})));
 }
 
 FOR_EACH_DISK("a large collection is named, and counts towards its bucket where it is") {

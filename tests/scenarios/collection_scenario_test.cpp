@@ -75,6 +75,46 @@ TEST_CASE("collections: a query repairs the differences that it finds, also if i
   }
 }
 
+/// Returns all that a client learns from a page.
+std::vector<Bytes> contents_of(const port::ScanReply& page) {
+  std::vector<Bytes> all{page.cursor};
+  for (const auto& item : page.items)
+    for (const Bytes& value : item.values) all.insert(all.end(), {item.key, value, item.context});
+  for (std::size_t i = 0; page.packed && i < page.packed->size(); ++i) {
+    const format::ItemPage& items = *page.packed;
+    all.insert(all.end(), {Bytes(items[i].sort_key), Bytes(items[i].value), Bytes(items.context(i))});
+  }
+  return all;
+}
+
+TEST_CASE("collections: a query gives the same answer with and without packing") {
+  CollectionScene scene;
+  const ring::Key last = plain_key(scene.keys[4]);
+  const Bytes collection(ring::split_item(last.bytes).value().prefix);
+  const auto count_packed = [&](Bytes end) {
+    scene.world.run_for(1s);
+    int packed = 0;
+    for (const std::uint8_t r : {1, 2, 3})
+      for (const std::uint32_t limit : {0, 1, 3, 4})
+        for (const bool reverse : {false, true}) {
+          port::QueryRequest query{
+              .range = {collection, {}, end, reverse}, .limit = limit, .r = {QuorumLevel::Kind::number, r}};
+          const auto listed = std::get<port::ScanReply>(scene.world.ask(0, query).value());
+          query.packs = true;
+          const auto page = std::get<port::ScanReply>(scene.world.ask(0, query).value());
+          CHECK(contents_of(page) == contents_of(listed));
+          packed += page.packed ? 1 : 0;
+        }
+    return packed;
+  };
+  scene.write(1, {0, 1, 2, 3});
+  CHECK(count_packed({}) == 16);
+  scene.without(0, [&] { scene.write(2, {4}); });  // the confirming replica adds to the contexts
+  CHECK(count_packed(Bytes(last.key())) == 16);
+  scene.erase(1, {2});
+  CHECK(count_packed({}) < 16);
+}
+
 TEST_CASE("collections: tombstones at a queue's head take few round trips, and a slow query returns a cursor") {
   constexpr std::size_t tombstones = 3000;
   World world({.engine = EngineKind::memory, .node = HistoryScene::unhealing_node()});
