@@ -33,9 +33,13 @@ ring::ItemRange read_item_range(Arguments& arguments) {
 }
 
 template <op::Query::Shows shows>
-Action decode_query(Arguments& arguments, Options&) {
-  return op::Query{read_item_range(arguments), Bytes(arguments.bytes(protocol::cursor)),
-                   static_cast<std::uint32_t>(arguments.number(protocol::limit)), shows};
+Action decode_query(Arguments& arguments, Options& options) {
+  return op::Query{.range = read_item_range(arguments),
+                   .cursor = Bytes(arguments.bytes(protocol::cursor)),
+                   .limit = static_cast<std::uint32_t>(arguments.number(protocol::limit)),
+                   .shows = shows,
+                   .packs = true,
+                   .contexts = !options.keys_only || options.versions};
 }
 
 Action decode_delete_range(Arguments& arguments, Options&) {

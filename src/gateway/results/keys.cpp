@@ -66,6 +66,11 @@ void pack_large_apart(wire::Packer& packer, ListedKeyView view, const large::Sig
   pack_as(packer, results::ListedKey(), view);
 }
 
+[[gnu::flatten]] void pack_item_page(wire::Packer& packer, const format::ItemPage& page) {
+  packer.pack_array(static_cast<std::uint32_t>(page.size()));
+  for (std::size_t i = 0; i < page.size(); ++i) pack_as(packer, results::ListedKey(), PackedItemView(page, i));
+}
+
 struct AtomicWrittenView {
   AtomicView state;
   std::string_view other_kind;
@@ -97,6 +102,7 @@ AtomicView::AtomicView(const port::AtomicReply& reply, bool for_backup, std::str
 
 Listing::Listing(const port::ScanReply& reply, const Call& asked)
     : items(reply.items),
+      packed(reply.packed ? &*reply.packed : nullptr),
       call(asked),
       has_buckets(!call.method->has(protocol::bucket)),
       has_versions(!call.options.keys_only || call.options.versions),
@@ -142,6 +148,11 @@ void pack_as(wire::Packer& packer, results::Array<results::Value>, const StoredV
   }
 }
 
+void pack_as(wire::Packer& packer, results::Array<results::Value>, const BareValue& value) {
+  packer.pack_array(1);
+  pack_as(packer, results::Bytes(), value.bytes);
+}
+
 void pack_as(wire::Packer& packer, results::Array<results::Bytes>, const ContentTypes& types) {
   packer.pack_array(static_cast<std::uint32_t>(types.stored.size()));
   for (const Bytes& stored : types.stored) pack_as(packer, results::Bytes(), format::large::type_in(stored));
@@ -152,6 +163,7 @@ void pack_as(wire::Packer& packer, results::AtomicContent, const AtomicContent& 
 }
 
 void pack_as(wire::Packer& packer, results::Array<results::ListedKey>, const Listing& listing) {
+  if (listing.packed != nullptr) return pack_item_page(packer, *listing.packed);
   packer.pack_array(static_cast<std::uint32_t>(listing.items.size()));
   for (const port::ScanReply::Item& item : listing.items) {
     if (listing.is_atomic(item)) {

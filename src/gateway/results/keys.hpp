@@ -83,6 +83,7 @@ struct Listing {
   }
 
   std::span<const port::ScanReply::Item> items;
+  const format::ItemPage* packed;  ///< if set, in place of `items`
   const Call& call;
   bool has_buckets;
   bool has_versions;
@@ -117,6 +118,31 @@ struct ListedKeyView : ListedName {
   std::span<const LargeView> large;
 };
 
+/// The only value of a key, stored without an envelope.
+struct BareValue {
+  BytesView bytes;
+};
+
+/// A results::ListedKey in a packed page. The fields that it cannot have are constants, and cost nothing.
+struct PackedItemView {
+  PackedItemView(const format::ItemPage& page, std::size_t index)
+      : key(page[index].sort_key), values(BareValue{page[index].value}), context(page.context(index)) {}
+
+  BytesView key;
+  std::optional<BareValue> values;
+  std::optional<BytesView> context;
+
+  static constexpr struct {
+    BytesView collection;
+    bool deleted;
+  } item{};
+  static constexpr std::optional<BytesView> bucket{};
+  static constexpr std::optional<ContentTypes> content_types{};
+  static constexpr std::optional<std::span<const std::uint64_t>> ttls_ms{}, expires_ms{};
+  static constexpr std::uint64_t version{}, ttl_ms{};
+  static constexpr std::span<const LargeView> large{};
+};
+
 struct ListedAtomicView : ListedName {
   ListedAtomicView(const port::ScanReply::Item& listed, const Listing& listing);
 
@@ -128,6 +154,7 @@ struct ListedAtomicView : ListedName {
 };
 
 void pack_as(wire::Packer& packer, results::Array<results::Value>, const StoredValues& values);
+void pack_as(wire::Packer& packer, results::Array<results::Value>, const BareValue& value);
 void pack_as(wire::Packer& packer, results::Array<results::Bytes>, const ContentTypes& types);
 void pack_as(wire::Packer& packer, results::AtomicContent, const AtomicContent& content);
 /// Packs each key by the list of its kind, so this serves results::AtomicPage too.

@@ -37,9 +37,11 @@ std::size_t payload_of(const port::ClientReply& reply) {
   if (const auto* get = std::get_if<port::GetReply>(&reply)) return total_size(get->values);
   if (const auto* atomic = std::get_if<port::AtomicReply>(&reply)) return atomic->applied ? 0 : atomic->value.size();
   std::size_t size = 0;
-  if (const auto* scan = std::get_if<port::ScanReply>(&reply))
+  if (const auto* scan = std::get_if<port::ScanReply>(&reply)) {
+    if (scan->packed) return scan->packed->payload_bytes();
     for (const auto& item : scan->items)
       size += item.collection.size() + item.key.size() + total_size(item.values) + item.receipts.size();
+  }
   if (const auto* backup = std::get_if<port::BackupReply>(&reply)) {
     for (const auto& item : backup->items) size += total_size(item.states);
     size += total_size(backup->summaries);

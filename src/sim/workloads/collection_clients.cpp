@@ -26,7 +26,11 @@ gateway::Operation next_request(const Query& query, Duration wait) {
   const bool counts = query.kind == Ranged::count;
   return {&gateway::method_named(counts ? "item.count" : "item.query"),
           {.keys_only = query.names_only},
-          gateway::op::Query{range, cursor, query.limit, counts ? Shows::count : Shows::values}};
+          gateway::op::Query{.range = range,
+                             .cursor = cursor,
+                             .limit = query.limit,
+                             .shows = counts ? Shows::count : Shows::values,
+                             .packs = true}};
 }
 
 }  // namespace
@@ -116,6 +120,10 @@ void CollectionClients::record_page(Query& query, OpId request, const gateway::O
   if (reply != nullptr) {
     page = {.request = request, .count = reply->count, .cursor = reply->cursor, .more = reply->more};
     for (const auto& item : reply->items) page.items.push_back({item.key, item.values, item.context, item.deleted});
+    for (std::size_t i = 0; reply->packed && i < reply->packed->size(); ++i) {
+      const format::ItemPage& items = *reply->packed;
+      page.items.push_back({Bytes(items[i].sort_key), {Bytes(items[i].value)}, Bytes(items.context(i))});
+    }
   } else if (failure == nullptr || failure->error.code != ErrorCode::position_expired) {
     return;
   }

@@ -48,6 +48,29 @@ TEST_CASE("items: a query's range is the intersection of its bounds and prefix")
   CHECK(client.answer_with(port::ScanReply{{}, {}, 7}) == R"([1,1,null,{"count":7,"cursor":""}])");
 }
 
+TEST_CASE("items: a packed page is sent like any other, and contexts are signed only if they are sent") {
+  format::ItemPage page;
+  page.push_back({.sort_key = "a", .object = "head\xff", .value = "\xff"});
+  page.push_back({.sort_key = "bb", .object = "head"});
+  page.contexts = "xxyy";
+  const port::ScanReply packed{.cursor = "next", .packed = Boxed(page)};
+  const port::ScanReply listed{{{"a", {"\xff"}, "xx"}, {"bb", {""}, "yy"}}, "next"};
+  const auto responses = [](const port::ScanReply& reply) {
+    TestClient client;
+    client.call(1, "item.query", array("c"));
+    CHECK((client.newest<port::QueryRequest>().packs && client.newest<port::QueryRequest>().contexts));
+    http::HttpClient web;
+    web.send(http::request("GET /v1/items?collection=c"));
+    return client.answer_with(reply) + web.answer_with(reply);
+  };
+  CHECK(responses(packed) == responses(listed));
+  CHECK(payload_of(port::ClientReply(packed)) == payload_of(port::ClientReply(listed)));
+
+  TestClient client;
+  client.call(1, "item.query", array("c", map("keys_only", true)));
+  CHECK_FALSE(client.newest<port::QueryRequest>().contexts);
+}
+
 TEST_CASE("items: invalid names, ranges and sizes never reach the core") {
   TestClient client;
   const auto refuses = [&](const char* method, const Packed& params) {

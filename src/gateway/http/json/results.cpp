@@ -56,6 +56,12 @@ Json json_as(results::Array<results::Value>, const StoredValues& values) {
   return array;
 }
 
+Json json_as(results::Array<results::Value>, const BareValue& value) {
+  Json array = Json::array();
+  array.push_back(json_of_bytes(value.bytes));
+  return array;
+}
+
 Json json_as(results::Array<results::Bytes>, const ContentTypes& types) {
   Json array = Json::array();
   for (const Bytes& stored : types.stored) array.push_back(json_of_bytes(format::large::type_in(stored)));
@@ -64,6 +70,8 @@ Json json_as(results::Array<results::Bytes>, const ContentTypes& types) {
 
 Json json_as(results::Array<results::ListedKey>, const Listing& listing) {
   Json array = Json::array();
+  for (std::size_t i = 0; listing.packed != nullptr && i < listing.packed->size(); ++i)
+    array.push_back(json_as(results::ListedKey(), PackedItemView(*listing.packed, i)));
   for (const port::ScanReply::Item& item : listing.items) {
     if (listing.is_atomic(item))
       array.push_back(json_as(results::ListedAtomicKey(), ListedAtomicView(item, listing)));
