@@ -46,6 +46,7 @@ Shard::Outcome<Answer> Shard::execute(const Get& get, const causal::VersionVecto
   auto stored = get.outline ? load(get.partition, get.key, any_outline) : load(get.partition, get.key);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
+  if (!(*stored)->exists && digests_.find(get.key.token) != 0) digests_.keep(get.key.token, 0);  // the row is lost
   causal::Object& object = (*stored)->object;
   object.context.join(base != nullptr ? *base : slot(get.partition).state.seen().base());
   const WriteMemory write = memory_of(get.partition, get.key, get.write_id, object);
@@ -56,7 +57,9 @@ Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {
   if (auto may = may_be_read(get.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
   std::uint64_t known = digests_.find(get.key.token);
   if (known == 0) known = digest_from_summary(*engine_, get.key.token);
-  if (known != 0) return DigestAnswer{known, memory_of(get.partition, get.key, get.write_id, {})};
+  // Beside a damaged row, only the row itself can tell that it is intact.
+  if (known != 0 && !slot(get.partition).damaged)
+    return DigestAnswer{known, memory_of(get.partition, get.key, get.write_id, {})};
   auto stored = load(get.partition, get.key, any_outline);
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
