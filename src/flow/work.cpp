@@ -32,7 +32,7 @@ std::uint64_t work_of_one(const T& message) {
   } else {
     // These count so that their sender learns the round trip.
     return port::OneOf<T, wire::ReadRequest, wire::AtomicPrepare, wire::ScanRequest, wire::PullRequest,
-                       wire::HandoffOffer, wire::HandoffGrant>
+                       wire::HandoffOffer, wire::HandoffGrant, wire::AtomicConfirm, wire::AtomicConfirmed>
                ? message_overhead
                : 0;
   }

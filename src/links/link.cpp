@@ -42,7 +42,8 @@ bool is_for_client(const wire::Message& message) {
         return port::OneOf<T, wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply,
                            wire::StandInRequest, wire::ForwardWrite, wire::ForwardReply, wire::ScanRequest,
                            wire::ScanReply, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare,
-                           wire::AtomicPromise, wire::AtomicAccept, wire::AtomicAccepted>;
+                           wire::AtomicPromise, wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicConfirm,
+                           wire::AtomicConfirmed>;
       },
       message);
 }

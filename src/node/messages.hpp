@@ -57,6 +57,7 @@ struct MessagesWithoutRing : CommonMessages {
   void operator()(const wire::BucketSizesRequest& message) const { refuse<wire::BucketSizesReply>(message.request); }
   void operator()(const wire::ForwardWrite& message) const { refuse(message); }
   void operator()(const wire::AtomicForward& message) const { refuse<wire::AtomicOutcome>(message.request); }
+  void operator()(const wire::AtomicConfirm& message) const { refuse<wire::AtomicConfirmed>(message.request); }
   void operator()(const wire::AtomicPrepare& message) const { refuse<wire::AtomicPromise>(message.request); }
   void operator()(const wire::AtomicAccept& message) const { refuse<wire::AtomicAccepted>(message.request); }
 

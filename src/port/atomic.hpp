@@ -9,6 +9,12 @@
 /// Requests about atomic keys (part of port/client.hpp).
 namespace starling::port {
 
+/// Two fields of the reply to an earlier run of the same query.
+struct EarlierRead {
+  std::uint64_t digest{};  ///< 0: there is none
+  std::uint64_t expires{};
+};
+
 /// Runs one linearizable operation. A failure other than `in_doubt` means that this attempt had no effect.
 struct AtomicRequest {
   ring::Key key;  ///< from ring::Key::make_atomic()
@@ -16,6 +22,8 @@ struct AtomicRequest {
   std::optional<Duration> timeout{};
   /// get: waits until the key has another version than this. At the timeout the reply is the unchanged state.
   std::optional<std::uint64_t> watched_version{};
+  /// query: if the key is unchanged since, the reply may have nothing but the same digest.
+  EarlierRead earlier{};
 };
 
 using AtomicReply = wire::AtomicResult;

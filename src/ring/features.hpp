@@ -127,6 +127,8 @@ struct Feature {
   static constexpr PeerFeature flow_marks{since("0.6.0")};
   /// Replicas cache the receipts that leave a register of format 2.
   static constexpr PeerFeature receipt_cache{since("0.6.0")};
+  /// A replica confirms the digest of an atomic key (atomic/learner.hpp).
+  static constexpr PeerFeature confirmed_reads{since("0.6.0")};
   /// The position of a watch names the history in which it is valid.
   static constexpr ClusterFeature watch_histories{since("0.6.0")};
   static constexpr ClusterFeature atomic_items{since("0.6.0"), {.subject = "atomic items"}};

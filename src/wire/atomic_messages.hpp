@@ -40,6 +40,22 @@ struct AtomicOutcome {
   friend bool operator==(const AtomicOutcome&, const AtomicOutcome&) = default;
 };
 
+/// Asks a replica whether its row equals the sender's (atomic/learner.hpp).
+struct AtomicConfirm {
+  RequestId request;
+  Epoch epoch;
+  Bytes key;
+  std::uint64_t digest{};  ///< causal::digest of the sender's row
+  bool needs_proof{};      ///< the receiver's copy must also record the votes of a majority
+  friend bool operator==(const AtomicConfirm&, const AtomicConfirm&) = default;
+};
+struct AtomicConfirmed {
+  RequestId request;
+  std::optional<Error> error{};
+  bool confirmed{};
+  friend bool operator==(const AtomicConfirmed&, const AtomicConfirmed&) = default;
+};
+
 struct AtomicPrepare {
   RequestId request;
   Epoch epoch;

@@ -68,6 +68,8 @@ struct AtomicResult {
   ValueType type{};
   /// Of a query: differs from an earlier one if the key has changed in between, even from absent to absent.
   std::uint64_t stamp{};
+  /// Of a query: if not 0, it names the state for a port::EarlierRead. It is never sent to another node.
+  std::uint64_t digest{};
 
   bool found() const { return version != 0; }
   friend bool operator==(const AtomicResult&, const AtomicResult&) = default;

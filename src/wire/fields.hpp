@@ -315,6 +315,10 @@ constexpr MessageKind kind(Type<AtomicAccepted>) { return {54, "atomic_accepted"
 auto fields(Of<AtomicAccepted> auto& m) { return list(m.request, m.error, m.outbid, since(5, m.floor)); }
 constexpr MessageKind kind(Type<AtomicReceipts>) { return {70, "atomic_receipts", 6}; }
 auto fields(Of<AtomicReceipts> auto& m) { return std::tie(m.receipts); }
+constexpr MessageKind kind(Type<AtomicConfirm>) { return {71, "atomic_confirm", 6}; }
+auto fields(Of<AtomicConfirm> auto& m) { return std::tie(m.request, m.epoch, m.key, m.digest, m.needs_proof); }
+constexpr MessageKind kind(Type<AtomicConfirmed>) { return {72, "atomic_confirmed", 6}; }
+auto fields(Of<AtomicConfirmed> auto& m) { return std::tie(m.request, m.error, m.confirmed); }
 constexpr MessageKind kind(Type<AtomicChanged>) { return {60, "atomic_changed", 5}; }
 auto fields(Of<AtomicChanged> auto& m) { return std::tie(m.token); }
 constexpr MessageKind kind(Type<AtomicSync>) { return {55, "atomic_sync", 4}; }
