@@ -26,6 +26,9 @@ Epoch epoch_of(const Acceptor::Request& request) {
   return std::visit([](const auto& one) { return one.epoch; }, request);
 }
 
+/// Returns the key and leaves only its token, which is all that work in storage needs.
+ring::Key take_name(ring::Key& key) { return {std::move(key.bytes), key.token, key.kind}; }
+
 /// Returns the dot under which the proposer has stored its proposal.
 std::optional<causal::Dot> dot_of(const wire::AtomicAccept& accept) {
   ByteReader in(accept.object);
@@ -37,33 +40,44 @@ std::optional<causal::Dot> dot_of(const wire::AtomicAccept& accept) {
   return std::nullopt;
 }
 
-wire::Message verdict(const Acceptor::Request& request, std::optional<Error> error, std::uint64_t outbid,
-                      std::uint64_t floor = 0) {
-  if (const auto* prepare = std::get_if<wire::AtomicPrepare>(&request))
-    return wire::AtomicPromise{prepare->request, std::move(error), outbid};
-  return wire::AtomicAccepted{std::get<wire::AtomicAccept>(request).request, std::move(error), outbid, floor};
+void send_verdict(NodeId to, const Acceptor::Request& request, std::optional<Error>&& error, Step& step,
+                  std::uint64_t outbid = 0, std::uint64_t floor = 0) {
+  if (const auto* accept = std::get_if<wire::AtomicAccept>(&request))
+    return step.send(to, wire::AtomicAccepted{accept->request, std::move(error), outbid, floor});
+  wire::AtomicPromise refusal{std::get<wire::AtomicPrepare>(request).request, std::move(error), outbid};
+  if (to != step.self) return step.send(to, std::move(refusal));
+  step.own_replies.emplace_back(OwnPromise{std::move(refusal)});
 }
 
 }  // namespace
 
-void Acceptor::on_request(NodeId from, Request request, Step& step) {
+void Acceptor::on_request(NodeId from, Request&& request, Step& step) {
   if (planted(Bug::former_round_continued)) std::visit([&](auto& one) { one.epoch = step.view.ring.epoch(); }, request);
   auto key = std::visit([&](auto& one) { return step.owned_key(std::move(one.key), one.epoch); }, request);
-  if (!key) return step.send(from, verdict(request, key.error(), 0));
-  const auto* accept = std::get_if<wire::AtomicAccept>(&request);
-  const std::size_t bytes = key->bytes.size() + (accept != nullptr ? accept->object.size() : 0);
-  if (auto taken = budget_.take(bytes, step.out); !taken) return step.send(from, verdict(request, taken.error(), 0));
-  begin({from, *std::move(key), std::move(request), bytes}, step);
+  if (!key) return send_verdict(from, request, key.error(), step);
+  admit({from, *std::move(key), std::move(request)}, step);
+}
+
+void Acceptor::prepare_own(const ring::Key& key, wire::AtomicPrepare&& prepare, Step& step) {
+  admit({step.self, key, std::move(prepare)}, step);
+}
+
+void Acceptor::admit(Work&& work, Step& step) {
+  const auto* accept = std::get_if<wire::AtomicAccept>(&work.request);
+  work.bytes = work.key.bytes.size() + (accept != nullptr ? accept->object.size() : 0);
+  if (auto taken = budget_.take(work.bytes, step.out); !taken)
+    return send_verdict(work.from, work.request, taken.error(), step);
+  begin(std::move(work), step);
 }
 
 /// Decides a request. One that has to wait comes here again, so all checks hold at the moment of submit().
-void Acceptor::begin(Work work, Step& step) {
+void Acceptor::begin(Work&& work, Step& step) {
   const PartitionId partition = step.partition_of(work.key);
   if (epoch_of(work.request) != step.version_of(work.key))  // it has waited
     return reply(work, Error{ErrorCode::stale_ring, "the replicas of the key have changed; try again"}, 0, step);
   if (auto may = sync_.may_vote(partition, step.view); !may) return abstain(std::move(work), may.error(), step);
-  const bool hangs = !stored_.empty() && step.view.now >= stored_.begin()->second.submitted + disk_hang;
-  if (hangs && std::holds_alternative<wire::AtomicPrepare>(work.request)) return reply(work, disk_hangs(), 0, step);
+  if (hangs(step.view.now) && std::holds_alternative<wire::AtomicPrepare>(work.request))
+    return reply(work, disk_hangs(), 0, step);
   const std::uint64_t round = round_of(work.request);
   ceiling_.observe(round, step);
   // A promise must survive a restart, and only the ceiling does.
@@ -76,39 +90,43 @@ void Acceptor::begin(Work work, Step& step) {
                              : round != 0 && round <= promised(work.key.token);
   if (is_outbid) return reply(work, std::nullopt, ceiling_.highest_round(), step);
 
-  storage::Command command;
   if (accept != nullptr) {
     if (const auto dot = dot_of(*accept); dot && !planted(Bug::proposal_not_witnessed))
       sync_.witness(work.from, accept->epoch, {partition, dot->actor, dot->n});
     retired_.accept(accept->receipts, step);
-    command = storage::Merge{.partition = partition,
-                             .key = work.key,
-                             .object = std::move(accept->object),
-                             .may_use_reserve = accept->may_use_reserve,
-                             .flags = vote_flags(step.view.ring, partition, work.from, step.self)};
-  } else if (Open& key = open(work.key.token); key.writes > 0 && !planted(Bug::prepare_overtakes_accept)) {
-    // P2c: a promise reports every proposal accepted before it, also one that is still on its way to the disk.
-    return key.waiting.push_back(std::move(work));
-  } else {
-    for (const NodeId node : std::get<wire::AtomicPrepare>(work.request).subscribers)
-      subscriptions_.add(work.key.token, node);
-    command = storage::Get{partition, work.key};
+    const wire::RequestId request = step.next_request();
+    step.store(request, storage::Merge{.partition = partition,
+                                       .key = take_name(work.key),
+                                       .object = std::move(accept->object),
+                                       .may_use_reserve = accept->may_use_reserve,
+                                       .flags = vote_flags(step.view.ring, partition, work.from, step.self)});
+    return submit(request, std::move(work), step);
   }
-  submit(step.next_request(), std::move(work), std::move(command), step);
+  // P2c: a promise reports every proposal accepted before it, also one that is still on its way to the disk.
+  if (Open& key = open(work.key.token); key.writes > 0 && !planted(Bug::prepare_overtakes_accept))
+    return key.waiting.push_back(std::move(work));
+  for (const NodeId node : std::get<wire::AtomicPrepare>(work.request).subscribers)
+    subscriptions_.add(work.key.token, node);
+  read_row(std::move(work), step);
+}
+
+void Acceptor::read_row(Work&& work, Step& step) {
+  const wire::RequestId request = step.next_request();
+  step.store(request, storage::Get{step.partition_of(work.key), take_name(work.key)});
+  submit(request, std::move(work), step);
 }
 
 /// Refuses to vote. A node that starts after a crash adds its row, see Promises::miss_proposal().
-void Acceptor::abstain(Work work, Error reason, Step& step) {
+void Acceptor::abstain(Work&& work, Error reason, Step& step) {
   auto* prepare = std::get_if<wire::AtomicPrepare>(&work.request);
   if (prepare == nullptr || work.from == step.self || !sync_.starts_after_crash())
     return reply(work, std::move(reason), 0, step);
   prepare->round = 0;  // a read promises nothing
   work.refusal = std::move(reason);
-  storage::Get get{step.partition_of(work.key), work.key};
-  submit(step.next_request(), std::move(work), std::move(get), step);
+  read_row(std::move(work), step);
 }
 
-bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, Step& step) {
+bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put&& put, Step& step) {
   ensure(put.sibling.hlc == accept.round, "a proposal is stored under the round that P1a is checked for");
   // The checks of begin(): any of them may have changed since this node's promise.
   if (!may_accept(put.key.token, accept.round, accept.reused) && !planted(Bug::own_accept_unguarded)) return false;
@@ -116,13 +134,15 @@ bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put put, St
   if (!sync_.may_vote(put.partition, step.view) || accept.epoch != step.version_of(put.key)) return false;
   retired_.accept(accept.receipts, step);
   put.sibling.flags = vote_flags(step.view.ring, put.partition, step.self, step.self);
-  Work work{
-      {}, {.bytes = {}, .token = put.key.token}, wire::AtomicAccept{accept.request, accept.epoch, {}, accept.round}};
-  submit(accept.request, std::move(work), std::move(put), step);
+  Work work{{},
+            {.bytes = {}, .token = put.key.token, .kind = put.key.kind},
+            wire::AtomicAccept{accept.request, accept.epoch, {}, accept.round}};
+  submit(accept.request, std::move(work), step);
+  step.store(accept.request, std::move(put));
   return true;
 }
 
-void Acceptor::submit(wire::RequestId request, Work work, storage::Command command, Step& step) {
+void Acceptor::submit(wire::RequestId request, Work&& work, Step& step) {
   ensure(round_of(work.request) <= ceiling_.durable(), "a restart keeps every promise");
   Open& key = open(work.key.token);
   work.submitted = step.view.now;
@@ -130,14 +150,13 @@ void Acceptor::submit(wire::RequestId request, Work work, storage::Command comma
   // raises the promise too, and nothing lowers it, not even a failed command.
   work.promised_before = std::exchange(key.promised, std::max(key.promised, round_of(work.request)));
   ++(std::holds_alternative<wire::AtomicPrepare>(work.request) ? key.reads : key.writes);
-  stored_.emplace_hint(stored_.end(), request, std::move(work));
-  step.store(request, std::move(command));
+  stored_.emplace(request, std::move(work));
 }
 
 void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
-  const auto done = stored_.extract(request);
-  if (!done) return;
-  const Work& work = done.mapped();
+  const Work* done = stored_.find(request);
+  if (done == nullptr) return;
+  const Work& work = *done;
   Open& key = open_.at(work.key.token);
   const bool is_prepare = std::holds_alternative<wire::AtomicPrepare>(work.request);
   std::uint32_t& in_storage = is_prepare ? key.reads : key.writes;
@@ -156,13 +175,14 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
     reply(work, std::nullopt, outranked ? ceiling_.highest_round() : 0, step);
     notify(work.key.token, step);
   }
-  resume(work.key.token, key, step);
+  stored_.erase(request, work);
+  resume(key, step);
 }
 
-void Acceptor::resume(Token token, Open& key, Step& step) {
+void Acceptor::resume(Open& key, Step& step) {
   if (key.writes == 0)
     for (Work& waiting : std::exchange(key.waiting, {})) begin(std::move(waiting), step);
-  close_if_done(token);
+  close_if_done(key);
 }
 
 bool Acceptor::promise_if_unused(Token key, std::uint64_t round) {
@@ -179,7 +199,7 @@ void Acceptor::end_write(Token token, std::uint64_t stored, Step& step) {
   --key.writes;
   key.stored = std::max(key.stored, stored);
   notify(token, step);
-  resume(token, key, step);
+  resume(key, step);
 }
 
 void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step) {
@@ -204,10 +224,14 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   message.cached_ms = retired_.cached_ms(step.view.now);
   for (const std::uint64_t fingerprint : prepare.fingerprints)
     if (const auto* receipt = retired_.find(fingerprint)) message.receipts.push_back(*receipt);
+  budget_.release(work.bytes);
+  if (work.from == step.self) {
+    step.own_replies.emplace_back(std::in_place_type<OwnPromise>, std::move(message), std::move(row.object));
+    return;
+  }
   if (causal::digest(row.object) == prepare.known)
     for (causal::Sibling& sibling : row.object.siblings) sibling.value.clear();
   message.object = causal::encode(row.object);
-  budget_.release(work.bytes);
   step.send(work.from, std::move(message));
 }
 
@@ -223,48 +247,51 @@ void Acceptor::on_ceiling(const Result<storage::Answer>& answer, Step& step) {
 void Acceptor::reply(const Work& work, std::optional<Error> error, std::uint64_t outbid, Step& step) {
   if (!work.from) return;
   budget_.release(work.bytes);
-  step.send(work.from, verdict(work.request, std::move(error), outbid, outbid != 0 ? floor() : 0));
+  send_verdict(work.from, work.request, std::move(error), step, outbid, outbid != 0 ? floor() : 0);
 }
 
 bool Acceptor::may_accept(Token key, std::uint64_t round, bool reused) const {
   if (!reused) return round >= promised(key);
-  const auto found = open_.find(key);
-  return round >= floor() && (found == open_.end() || round >= found->second.promised);
+  const Open* found = open_.find(key);
+  return round >= floor() && (found == nullptr || round >= found->promised);
 }
 
 std::uint64_t Acceptor::promised(Token key) const {
-  if (const auto found = open_.find(key); found != open_.end())
-    return std::max({floor(), found->second.inherited, found->second.promised});
+  if (const Open* found = open_.find(key)) return std::max({floor(), found->inherited, found->promised});
   return std::max(floor(), closed_.empty() ? 0 : closed_[key.value % closed_slots]);
 }
 
 Acceptor::Open& Acceptor::open(Token key) {
-  if (const auto found = open_.find(key); found != open_.end()) return found->second;
+  if (Open* found = open_.find(key)) return *found;
   // A dropped promise raises the floor of all keys. Refusing too much costs a retry, and never breaks P1a.
   if (open_.size() >= open_keys_max)
-    std::erase_if(open_, [this](const auto& entry) {
-      const bool unused = entry.second.reads + entry.second.writes == 0;
-      if (unused) abandoned_ = std::max(abandoned_, entry.second.promised);
-      return unused;
+    open_.for_each([this](const Open& other) {
+      if (other.reads + other.writes > 0) return;
+      abandoned_ = std::max(abandoned_, other.promised);
+      open_.erase(other.token, other);
     });
   closed_.resize(closed_slots);
-  return open_[key] = {.inherited = closed_[key.value % closed_slots]};
+  return open_.emplace(key, key, closed_[key.value % closed_slots]);
 }
 
-void Acceptor::close_if_done(Token key) {
-  const auto found = open_.find(key);
-  ensure(found != open_.end(), "a key stays open until its work is done");
-  const Open& state = found->second;
+void Acceptor::close_if_done(const Open& key) {
   // A promise stays open until the row shows it, because a reused ballot is not checked against `closed_`.
-  if (state.reads + state.writes > 0 || state.stored < state.promised) return;
-  ensure(state.waiting.empty(), "a prepare waits only for a write");
-  std::uint64_t& slot = closed_[key.value % closed_slots];
-  slot = std::max(slot, state.promised);
-  open_.erase(found);
+  if (key.reads + key.writes > 0 || key.stored < key.promised) return;
+  ensure(key.waiting.empty(), "a prepare waits only for a write");
+  std::uint64_t& slot = closed_[key.token.value % closed_slots];
+  slot = std::max(slot, key.promised);
+  open_.erase(key.token, key);
+}
+
+bool Acceptor::hangs(Instant now) const { return !stored_.empty() && now >= stored_.oldest()->submitted + disk_hang; }
+
+bool Acceptor::delays_read(Token key, Instant now) const {
+  const Open* found = open_.find(key);
+  return (found != nullptr && found->writes > 0) || hangs(now);
 }
 
 void Acceptor::notify(Token key, Step& step) {
-  subscriptions_.notify(key, [&](NodeId node) { step.send(node, wire::AtomicChanged{key}); });
+  subscriptions_.notify(key, [&](NodeId node) { step.reply(node, wire::AtomicChanged{key}); });
 }
 
 }  // namespace starling::atomic

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <variant>
 #include <vector>
 
@@ -9,6 +8,7 @@
 #include "atomic/retired_receipts.hpp"
 #include "atomic/step.hpp"
 #include "atomic/sync.hpp"
+#include "atomic/table.hpp"
 #include "port/subscriptions.hpp"
 
 namespace starling::atomic {
@@ -27,9 +27,11 @@ class Acceptor {
       : ceiling_(ceiling), retired_(retired), sync_(sync) {}
 
   using Request = std::variant<wire::AtomicPrepare, wire::AtomicAccept>;
-  void on_request(NodeId from, Request request, Step& step);
+  void on_request(NodeId from, Request&& request, Step& step);
+  /// Takes a prepare of this node's proposer, and replies with an OwnPromise.
+  void prepare_own(const ring::Key& key, wire::AtomicPrepare&& prepare, Step& step);
   /// Accepts this node's own proposal, to which the put gives a dot. Returns false if its promise no longer stands.
-  bool accept_own(const wire::AtomicAccept& accept, storage::Put put, Step& step);
+  bool accept_own(const wire::AtomicAccept& accept, storage::Put&& put, Step& step);
   /// Leaves the answer to accept_own() intact, for the proposer.
   void on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step);
   /// Continues the requests that wait for a higher ceiling, or refuses them if it was not saved.
@@ -43,6 +45,8 @@ class Acceptor {
 
   /// Returns whether a proposal of the round may be accepted.
   bool may_accept(Token key, std::uint64_t round, bool reused) const;
+  /// Returns whether a write of the key is on its way to the disk, or the disk hangs.
+  bool delays_read(Token key, Instant now) const;
   bool idle() const { return budget_.requests() == 0; }
 
  private:
@@ -57,6 +61,7 @@ class Acceptor {
   };
   /// The state of a key that has an open promise, or work in storage.
   struct Open {
+    Token token;
     std::uint64_t inherited{};  ///< the key's entry of `closed_` when it was opened
     std::uint64_t promised{};
     std::uint64_t stored{};  ///< the highest round known to have reached the row
@@ -65,31 +70,35 @@ class Acceptor {
     std::vector<Work> waiting{};  ///< prepares; in storage, their reads could overtake the writes
   };
 
-  void begin(Work work, Step& step);
-  void abstain(Work work, Error reason, Step& step);
-  void submit(wire::RequestId request, Work work, storage::Command command, Step& step);
+  void admit(Work&& work, Step& step);
+  void begin(Work&& work, Step& step);
+  void abstain(Work&& work, Error reason, Step& step);
+  /// Records the work under `request`, for which the caller issues the storage command.
+  void submit(wire::RequestId request, Work&& work, Step& step);
+  void read_row(Work&& work, Step& step);
   void promise(const Work& work, Open& key, storage::GetAnswer& row, Step& step);
   /// Answers with nothing but the verdict.
   void reply(const Work& work, std::optional<Error> error, std::uint64_t outbid, Step& step);
 
+  bool hangs(Instant now) const;
   std::uint64_t floor() const { return std::max(abandoned_, sync_.floor()); }
   /// Returns an upper bound of the rounds promised for the key.
   std::uint64_t promised(Token key) const;
   Open& open(Token key);
   /// Continues the prepares that have waited for the key's writes.
-  void resume(Token token, Open& key, Step& step);
+  void resume(Open& key, Step& step);
   void notify(Token key, Step& step);
-  void close_if_done(Token key);
+  void close_if_done(const Open& key);
 
   Ceiling& ceiling_;
   RetiredReceipts& retired_;
   Sync& sync_;
   Budget budget_;
-  std::map<Token, Open> open_;
+  Table<Token, Open> open_;
   /// By hash of the key, the highest promise that its row has reached. A collision only costs a retry.
   std::vector<std::uint64_t> closed_;
   std::uint64_t abandoned_{};  ///< the highest open promise that was dropped to bound `open_`
-  std::map<wire::RequestId, Work> stored_;
+  Table<wire::RequestId, Work> stored_;
   port::Subscriptions subscriptions_;
   std::vector<Work> above_ceiling_;
 };

@@ -90,11 +90,13 @@ Result<> check_time(const Register& state, bool sets_deadline, const ClusterTime
 
 /// Fails unless the lack of a receipt proves that the write has not been applied.
 Result<> check_unapplied(const Register& state, const Job& job, const BatchContext& context) {
-  const auto& [key, promises, view, scripts, set_back_ms] = context;
+  const Promises& promises = context.promises;
+  const port::View& view = context.view;
   const Operation& operation = job.operation;
   std::uint64_t last_sequence = state.receipts.last_sequence(operation.session);
   if (!promises.retired().empty())
-    last_sequence = std::max(last_sequence, promises.retired_sequence(session_fingerprint(key, operation.session)));
+    last_sequence =
+        std::max(last_sequence, promises.retired_sequence(session_fingerprint(context.key, operation.session)));
   // A session keeps only its last receipt, so that of an earlier write may have been replaced.
   if (operation.sequence < last_sequence && !planted(Bug::late_sequence_applied))
     return fail(ErrorCode::in_doubt, "its session has sent a later write since");
@@ -102,7 +104,9 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
   if (state.value && operation.if_version == state.version) return {};  // it would have changed the version
   if (!view.time.latest) return fail(ErrorCode::not_ready, unknown_time().message);
   const Receipts::List& list = operation.session != 0 ? state.receipts.sessions : state.receipts.others;
-  const auto age_of = [&](std::uint64_t date_ms) { return view.time.ago(corrected(date_ms, view.time, set_back_ms)); };
+  const auto age_of = [&](std::uint64_t date_ms) {
+    return view.time.ago(corrected(date_ms, view.time, context.set_back_ms));
+  };
   const std::uint64_t cached_ms =
       std::min(promises.cached_ms(), age_of(forgotten_everywhere_ms(list, state.ballot.epoch)));
   const std::uint64_t remembered_ms = std::min(std::max(age_of(list.forgotten_ms), cached_ms),
@@ -143,23 +147,31 @@ wire::AtomicResult apply(Register& state, Job& job, const Operation& effect, con
   return result_of(state, operation, &*receipt, view.time);
 }
 
+Result<redis::ProgramOutput> execute(const Register& state, const Job& job, BatchContext& context) {
+  if (context.tried == &job) {
+    context.tried = nullptr;
+    return *std::move(context.trial);
+  }
+  context.scripts.refill(context.view.now);
+  return redis::run_program(job.operation.value,
+                            {.key = context.key.key(),
+                             .value = state.value,
+                             .type = state.type,
+                             .expires = state.value ? state.expires : 0,
+                             .time = context.view.time,
+                             .default_ttl_ms = job.operation.ttl_ms.value_or(0),
+                             .seed = job.fingerprint,
+                             .may_write = is_write(job.operation),
+                             .script_time_us = state.receipts.script_time_us()},
+                            context.scripts);
+}
+
 /// Changes nothing. A program that demands another version has no replies.
-Result<redis::ProgramOutput> evaluate(const Register& state, Job& job, const BatchContext& context) {
+Result<redis::ProgramOutput> evaluate(const Register& state, Job& job, BatchContext& context) {
   const Operation& operation = job.operation;
   job.changed = false;
   if (!has_version(state, operation)) return {};
-  context.scripts.refill(context.view.now);
-  auto output = redis::run_program(operation.value,
-                                   {.key = context.key.key(),
-                                    .value = state.value,
-                                    .type = state.type,
-                                    .expires = state.value ? state.expires : 0,
-                                    .time = context.view.time,
-                                    .default_ttl_ms = operation.ttl_ms.value_or(0),
-                                    .seed = job.fingerprint,
-                                    .may_write = is_write(operation),
-                                    .script_time_us = state.receipts.script_time_us()},
-                                   context.scripts);
+  auto output = execute(state, job, context);
   job.steps = output ? output->steps : batch_steps_max;
   if (!output) return output;
   if (auto timed = check_time(state, output->needs_time, context.view.time); !timed)
@@ -169,7 +181,7 @@ Result<redis::ProgramOutput> evaluate(const Register& state, Job& job, const Bat
   return output;
 }
 
-Result<wire::AtomicResult> run_program(Register& state, Job& job, const BatchContext& context) {
+Result<wire::AtomicResult> run_program(Register& state, Job& job, BatchContext& context) {
   auto output = evaluate(state, job, context);
   if (!output) return std::unexpected(std::move(output.error()));
   if (job.proposals == 0) job.replies.clear();
@@ -191,7 +203,7 @@ Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const R
   return result;
 }
 
-Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext& context) {
+Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& context) {
   const Operation& operation = job.operation;
   const port::View& view = context.view;
   // At most once: a write with a receipt repeats its reply, and one without runs only after check_unapplied().
@@ -209,10 +221,17 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, const BatchContext
   return operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, view);
 }
 
+/// Brings the top of a row to the present, before any job runs.
+void update(Register& state, Ballot ballot, const port::View& view) {
+  if (state.ballot.round == 0) state = absent_register(ballot.round, view);
+  state.ballot = ballot;
+  if (view.ring.policy().allows(ring::Feature::receipts)) state.retiring.reset();
+  expire(state, view.time, version_min(view));
+}
+
 }  // namespace
 
-bool may_change(const Register& state, Batch& batch, const BatchContext& context) {
-  const ClusterTime& time = context.view.time;
+bool is_outdated(const Register& state, const ClusterTime& time) {
   // An expiry is chosen before it is shown. Otherwise a node with a slower clock could show the value again.
   if (state.value && time.has_passed(state.expires) && !planted(Bug::expiry_not_written)) return true;
   if (!state.value && time.latest) {         // if a clock was ahead at the removal, the row would stay
@@ -221,21 +240,28 @@ bool may_change(const Register& state, Batch& batch, const BatchContext& context
     if (state.expires > limit_ms + retry_window_ms) return true;
     if (!state.retiring && state.receipts.last_write_ms() > limit_ms) return true;
   }
+  return false;
+}
+
+bool may_change(const Register& state, Batch& batch, BatchContext& context) {
+  if (is_outdated(state, context.view.time)) return true;
   std::uint64_t steps = 0;
   return std::ranges::any_of(batch, [&](Job& job) {
     if (!is_write(job.operation) || find_receipt(state, job, context.promises) != nullptr) return false;
-    if (job.operation.has_program() && !job.changed && steps < batch_steps_max) (void)evaluate(state, job, context);
+    if (job.operation.has_program() && !job.changed && steps < batch_steps_max) {
+      if (auto output = evaluate(state, job, context); output && &job == &batch.front()) {
+        context.tried = &job;
+        context.trial = *std::move(output);
+      }
+    }
     steps += job.steps;
     return job.changed.value_or(changes(state, job.operation));
   });
 }
 
-void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext& context, bool is_steady) {
+void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& context, bool is_steady) {
   const port::View& view = context.view;
-  if (state.ballot.round == 0) state = absent_register(ballot.round, view);
-  state.ballot = ballot;
-  if (view.ring.policy().allows(ring::Feature::receipts)) state.retiring.reset();
-  expire(state, view.time, version_min(view));
+  update(state, ballot, view);
   const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;
   if (state.retiring && context.promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);
 
@@ -257,9 +283,15 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext&
   if (!state.value) state.expires = std::min(state.receipts.last_write_ms(), now_ms) + retry_window_ms;
 }
 
-bool read_batch(Register state, Batch& batch, const BatchContext& context) {
+bool read_batch(Register state, Batch& batch, BatchContext& context) {
   run_batch(state, state.ballot, batch, context, false);
   return std::ranges::none_of(batch, [](const Job& job) { return !job.deferred && job.changed == true; });
+}
+
+Result<wire::AtomicResult> read_one(Register& state, Job& job, BatchContext& context) {
+  ensure(!is_write(job.operation), "a write needs the receipts of a majority");
+  update(state, state.ballot, context.view);
+  return run_job(state, job, context);
 }
 
 bool may_be_swept(const Register& state, const ClusterTime& time) {

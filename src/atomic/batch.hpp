@@ -6,7 +6,7 @@
 #include "atomic/round.hpp"
 #include "format/key.hpp"
 #include "port/peers.hpp"
-#include "redis/lua/script_budget.hpp"
+#include "redis/program.hpp"
 
 /// Applies the operations of one round to a register, each at most once. Nothing here sends or stores.
 namespace starling::atomic {
@@ -31,8 +31,8 @@ struct Job {
   Purpose purpose{};
   Instant arrived;
   Instant deadline;
-  std::size_t bytes{};
   bool subscribes{};
+  std::size_t bytes{};
   std::uint64_t fingerprint{};
   std::uint32_t proposals{};  ///< that contain it and may be stored somewhere
 
@@ -52,24 +52,32 @@ struct Job {
 };
 using Batch = std::list<Job>;
 
-/// What the jobs of a round run with.
+/// What the jobs of a round run with. It serves one state, in one reaction.
 struct BatchContext {
   const ring::Key& key;
   const Promises& promises;
   const port::View& view;
   redis::ScriptBudget& scripts;
   std::uint64_t set_back_ms{};  ///< see ClockGuard
+
+  /// The trial run of the batch's first job. That job finds the same state and time again, so it need not run twice.
+  const Job* tried{};
+  std::optional<redis::ProgramOutput> trial{};
 };
 
+/// Returns whether the time alone changes the state, so that even a read must write.
+bool is_outdated(const Register& state, const ClusterTime& time);
 /// Returns whether run_batch() may change the state. For a program that is a guess from its last run, or a trial run.
-bool may_change(const Register& state, Batch& batch, const BatchContext& context);
+bool may_change(const Register& state, Batch& batch, BatchContext& context);
 
 /// Turns the top of the promises into the proposal of this ballot, and gives each job its result.
 /// `is_steady`: see ClockGuard.
-void run_batch(Register& state, Ballot ballot, Batch& batch, const BatchContext& context, bool is_steady);
+void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& context, bool is_steady);
 
 /// Gives each job its result from a chosen state. Returns false if a program changes it after all.
-bool read_batch(Register state, Batch& batch, const BatchContext& context);
+bool read_batch(Register state, Batch& batch, BatchContext& context);
+/// Returns the result of a get or query on a chosen state that is not outdated.
+Result<wire::AtomicResult> read_one(Register& state, Job& job, BatchContext& context);
 
 /// Returns whether the key is absent, and no retry needs its receipts.
 bool may_be_swept(const Register& state, const ClusterTime& time);

@@ -29,8 +29,8 @@ void Handover::rewrite_more(Held& held, Step& step) {
   for (; !held.keys.empty() && held.rewrites.size() < rewrites_max; held.keys.pop_back()) {
     const ring::Key& key = held.keys.back();
     const wire::RequestId request = *held.rewrites.insert(step.next_request()).first;
-    proposer_.submit(step.self, {request, step.version_of(key), key.bytes, {}, rewrite_timeout}, Purpose::rewrite,
-                     step);
+    const Instant now = step.view.now;
+    proposer_.submit(key, {step.self, request, {}, Purpose::rewrite, now, now + rewrite_timeout}, step);
   }
 }
 

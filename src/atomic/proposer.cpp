@@ -17,7 +17,7 @@
 //   The set of acceptors changes.                                  enter()
 //   One ballot carries several proposals.                          may_reuse()
 //   A promise may report a proposal that was copied, not accepted. on_promised()
-//   A read takes no ballot.                                        on_promised()
+//   A read takes no ballot.                                        on_promised(), Learner
 //   Promises are in memory, and disks may forget votes.            Ceiling, Sync, advance()
 //   The acceptors delete the state of an absent key.               on_chosen()
 #include "atomic/proposer.hpp"
@@ -58,14 +58,17 @@ void requeue_deferred(Batch& batch, Batch& queue) {
 
 void Proposer::enter(Instance& instance, Phase phase, Step& step) {
   // Each phase has its own request id, so a late answer never counts for another ballot or phase.
-  by_request_.erase(std::exchange(instance.request, step.next_request()));
-  by_request_.emplace_hint(by_request_.end(), instance.request, &instance);
+  if (!instance.is_new()) by_request_.erase(instance.request);
+  instance.request = step.next_request();
+  by_request_.emplace(instance.request, &instance);
   instance.phase = phase;
   instance.since = step.view.now;
   instance.timeout = step.view.now + phase_timeout * std::min(instance.attempts + 1, 10U);
   Round& round = instance.round;
-  round.tally = {};
-  if (phase != Phase::prepare && phase != Phase::accept) return;
+  if (phase != Phase::prepare && phase != Phase::accept) {
+    round.tally = {};
+    return;
+  }
   // P2b needs any two quorums to meet. While the partition moves, a quorum is a majority of both lists, and so meets
   // those from before and after the move. A ballot begins with the partition's version, and acceptors refuse any
   // version but their own, so all votes of a round refer to the same lists.
@@ -86,9 +89,8 @@ void Proposer::begin(Instance& instance, Step& step) {
   const auto takes_more = [&] { return batch.size() < batch_max && (batch.empty() || !holds_key(batch.back())); };
   while (!instance.queue.empty() && takes_more()) batch.splice(batch.end(), instance.queue, instance.queue.begin());
   if (batch.empty()) {
-    by_request_.erase(instance.request);
-    instances_.erase(instances_.find(instance.key));
-    return;
+    if (!instance.is_new()) by_request_.erase(instance.request);
+    return instances_.erase(instance.key.token, instance);
   }
   const bool reads = !instance.needs_ballot && std::ranges::none_of(batch, needs_both_phases);
   if (!reads && std::ranges::any_of(batch, is_write, &Job::operation) && waits_at_gate(instance, 0, step)) return;
@@ -96,11 +98,12 @@ void Proposer::begin(Instance& instance, Step& step) {
     shed(instance, admitted.error(), step);
     return finish(instance, step);
   }
-  const bool moving = step.view.ring.moving(step.partition_of(instance.key));
+  if (!instance.is_new()) instance.round = {};
   // The paper gives each proposer its own numbers. Here a rival may pick the same round, but an acceptor promises a
   // round once, so at most one of the two wins a majority and proposes.
-  instance.round = {.ballot = {step.version_of(instance.key), reads ? 0 : ceiling_.next_round(step)},
-                    .sweep = batch.back().purpose == Purpose::sweep && !moving};
+  instance.round.ballot = {step.version_of(instance.key), reads ? 0 : ceiling_.next_round(step)};
+  instance.round.sweep =
+      batch.back().purpose == Purpose::sweep && !step.view.ring.moving(step.partition_of(instance.key));
   enter(instance, Phase::prepare, step);
   if (instance.round.tally.unasked(step.self)) return advance(instance, step);
   reject(batch, {ErrorCode::stale_ring, "the key has moved to other replicas"}, step, [](const Job&) { return true; });
@@ -111,8 +114,9 @@ void Proposer::begin(Instance& instance, Step& step) {
 void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
   Round& round = instance.round;
   const auto ask = [&](NodeId node) {
-    wire::AtomicPrepare prepare{instance.request, round.ballot.epoch, instance.key.bytes, round.ballot.round,
-                                round.promises.own_digest()};
+    wire::AtomicPrepare prepare{
+        instance.request, round.ballot.epoch, {}, round.ballot.round, round.promises.own_digest()};
+    prepare.fingerprints.reserve(2 * instance.batch.size());
     for (const Job& job : instance.batch) {
       if (is_write(job.operation)) prepare.fingerprints.push_back(job.fingerprint);
       if (job.operation.session != 0)
@@ -121,6 +125,8 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
         prepare.subscribers.push_back(job.from);
     }
     round.tally.ask(node);
+    if (node == step.self) return acceptor_.prepare_own(instance.key, std::move(prepare), step);
+    prepare.key = instance.key.bytes;
     step.send(node, std::move(prepare));
   };
   if (round.tally.unasked(step.self)) ask(step.self);
@@ -130,15 +136,15 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
   if (round.tally.unasked(slow_peer_) && (to_all || !round.tally.enough_asked())) ask(slow_peer_);
 }
 
-void Proposer::on_message(NodeId from, const wire::AtomicPromise& promise, Step& step) {
+void Proposer::on_promise(NodeId from, const wire::AtomicPromise& promise, Result<causal::Object>&& row, Step& step) {
   // Only the first answer of an acceptor that was asked in this phase counts.
   Instance* instance = find(promise.request);
   if (instance == nullptr || instance->phase != Phase::prepare || !instance->round.tally.awaits(from)) return;
   Round& round = instance->round;
-  if (promise.error) round.promises.add_refused(promise.object);
+  if (promise.error && row) round.promises.add_refused(*row);
   if (promise.error || promise.outbid != 0) return on_refusal(*instance, from, promise.error, promise.outbid, step);
-  if (auto added = round.promises.add(promise, round.tally.bit(from)); !added)
-    return on_refusal(*instance, from, added.error(), 0, step);
+  if (!row) return on_refusal(*instance, from, row.error(), 0, step);
+  round.promises.add(promise, *std::move(row), round.tally.bit(from));
   round.tally.vote(from, true);
   if (from == step.self) round.own_read = step.view.now - instance->since;
   round.awaits_all |= promise.after_crash;
@@ -155,8 +161,8 @@ void Proposer::on_own_row(Instance& instance, Step& step) {
   Round& round = instance.round;
   auto state = round.promises.top();
   const bool is_ahead = only_prepares(instance.batch);
-  if (!state || (!is_ahead && !may_change(*state, instance.batch, context_of(instance, step))))
-    return advance(instance, step);
+  BatchContext context = context_of(instance, step);
+  if (!state || (!is_ahead && !may_change(*state, instance.batch, context))) return advance(instance, step);
   const bool reuses = may_reuse(instance, *state, step);
   instance.needs_ballot = !reuses;  // a round that has waited begins anew
   if (!is_ahead && waits_at_gate(instance, state->value ? state->value->size() : 0, step)) return;
@@ -165,7 +171,7 @@ void Proposer::on_own_row(Instance& instance, Step& step) {
   if (is_ahead) return finish(instance, step);
   round.ballot = state->ballot;
   round.reused = true;
-  propose(instance, *state, step);
+  propose(instance, *state, context, step);
 }
 
 /// Returns whether the successor of `state`, the top of this node's row, may have the same ballot.
@@ -233,16 +239,17 @@ void Proposer::on_promised(Instance& instance, Step& step) {
   ceiling_.observe(std::max(state->ballot.round, round.sweep ? state->version : 0), step);
   if (only_prepares(instance.batch)) return keep_promises(instance, state->ballot, step);
 
+  BatchContext context = context_of(instance, step);
   const bool skips_proof =
       planted(Bug::comparison_not_rewritten) && std::ranges::any_of(instance.batch, is_write, &Job::operation);
   const bool writes = (std::ranges::any_of(instance.batch, needs_both_phases) && !skips_proof) ||
-                      may_change(*state, instance.batch, context_of(instance, step));
+                      may_change(*state, instance.batch, context);
 
   // A batch that changes nothing is a learner (§2.3), and needs no ballot. `state` is not stale: the jobs arrived
   // before the rows were read, and each state chosen by then had a voter in this majority. But only a chosen state may
   // be shown without a write. A later read could miss any other.
   if (!writes && (round.promises.prove_chosen(round.tally, round.ballot.epoch) || skips_proof)) {
-    const bool is_unchanged = read_batch(*std::move(state), instance.batch, context_of(instance, step));
+    const bool is_unchanged = read_batch(*std::move(state), instance.batch, context);
     requeue_deferred(instance.batch, instance.queue);
     if (is_unchanged) return finish(instance, step);
     return on_promised(instance, step);  // a program writes after all, and may_change() now knows it
@@ -263,7 +270,7 @@ void Proposer::on_promised(Instance& instance, Step& step) {
   if (round.is_read()) return begin(instance, step);
   // P2c builds on a lower ballot. Repair can bring a proposal whose round none of these has promised.
   if (!outranks(round.ballot, state->ballot)) return retry(instance, step);
-  propose(instance, *state, step);
+  propose(instance, *state, context, step);
 }
 
 /// Ends a prepare that ran ahead of its write. Phase 1 does not depend on the value, so any write may use it (§3).
@@ -287,19 +294,19 @@ void Proposer::use_promises(Instance& instance, Step& step) {
   // The prepare did not ask for these jobs' receipts, so none of them may be outside the register.
   const bool has_all_receipts =
       std::ranges::all_of(instance.queue, is_new_write) && !has_offloaded(state.receipts, step.view.time);
-  if (!has_all_receipts || !may_change(state, instance.queue, context_of(instance, step)))
-    return finish(instance, step);
+  BatchContext context = context_of(instance, step);
+  if (!has_all_receipts || !may_change(state, instance.queue, context)) return finish(instance, step);
   instance.batch.swap(instance.queue);
-  propose(instance, state, step);
+  propose(instance, state, context, step);
 }
 
 /// Begins phase 2. P2c: `state` is the highest proposal below this one that a majority can have accepted.
-void Proposer::propose(Instance& instance, Register& state, Step& step) {
+void Proposer::propose(Instance& instance, Register& state, BatchContext& context, Step& step) {
   Round& round = instance.round;
   ensure(round.reused ? round.ballot == state.ballot : round.tally.won() && outranks(round.ballot, state.ballot),
          "a proposal follows the promises of a majority, or its own predecessor");
   // Where the paper proposes `state` itself, CASPaxos proposes a function of it. Successes wait for on_chosen().
-  run_batch(state, round.ballot, instance.batch, context_of(instance, step), clock_.is_steady());
+  run_batch(state, round.ballot, instance.batch, context, clock_.is_steady());
   requeue_deferred(instance.batch, instance.queue);
   reject(instance.batch, {}, step, [](const Job& job) { return !job.result; });
 
@@ -350,9 +357,13 @@ void Proposer::on_refusal(Instance& instance, NodeId from, std::optional<Error> 
   advance(instance, step);
 }
 
-Proposer::Instance* Proposer::find(wire::RequestId request) {
-  const auto found = by_request_.find(request);
-  return found == by_request_.end() ? nullptr : found->second;
+Proposer::Instance* Proposer::find(wire::RequestId request) const {
+  Instance** found = by_request_.find(request);
+  return found == nullptr ? nullptr : *found;
+}
+
+Proposer::Instance* Proposer::find(const ring::Key& key) const {
+  return instances_.find(key.token, [&](const Instance& instance) { return instance.key == key; });
 }
 
 }  // namespace starling::atomic

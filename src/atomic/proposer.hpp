@@ -3,17 +3,24 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <vector>
 
 #include "atomic/acceptor.hpp"
 #include "atomic/batch.hpp"
 #include "atomic/clock_guard.hpp"
 #include "atomic/offload.hpp"
+#include "atomic/table.hpp"
 #include "base/random.hpp"
 #include "flow/control.hpp"
 
 namespace starling::atomic {
+
+/// Returns after how long a replica is late, if a read is expected to take so long.
+Duration hedge_delay(Duration expected);
+/// Returns the refusal for an overload. If the cause is a disk that hangs, it makes routers try another replica.
+Error overload_or_hang(const Error& overload, const port::View& view);
+/// Sends the result to the job's router.
+void send_result(const Job& job, wire::AtomicResult&& result, Step& step);
 
 /// The CASPaxos proposer (Rystsov 2018, §2.2). It runs one round per key at a time, for all operations that have
 /// queued. It first reads its own row, and then takes the shortest of three ways:
@@ -30,14 +37,21 @@ namespace starling::atomic {
 class Proposer {
  public:
   Proposer(Ceiling& ceiling, Acceptor& acceptor, Sync& sync, const RetiredReceipts& retired, const ClockGuard& clock,
-           Random random)
-      : ceiling_(ceiling), acceptor_(acceptor), sync_(sync), retired_(retired), clock_(clock), random_(random) {}
+           redis::ScriptBudget& scripts, Random random)
+      : ceiling_(ceiling),
+        acceptor_(acceptor),
+        sync_(sync),
+        retired_(retired),
+        clock_(clock),
+        scripts_(scripts),
+        random_(random) {}
 
   RunLater run_later;
 
-  /// Queues the operation. `from` gets one AtomicOutcome, except for a sweep.
-  void submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step);
-  void on_message(NodeId from, const wire::AtomicPromise& promise, Step& step);
+  /// Queues the job. Its sender gets one AtomicOutcome, except for a sweep.
+  void submit(const ring::Key& key, Job&& job, Step& step);
+  /// `row` is the promise's decoded object.
+  void on_promise(NodeId from, const wire::AtomicPromise& promise, Result<causal::Object>&& row, Step& step);
   void on_message(NodeId from, const wire::AtomicAccepted& accepted, Step& step);
   void on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step);
   void on_peer_lost(NodeId peer, Step& step);
@@ -46,6 +60,9 @@ class Proposer {
   /// Handles timeouts and changes of the ring.
   void poll(Step& step);
 
+  bool works_on(const ring::Key& key) const { return find(key) != nullptr; }
+  NodeId slow_peer() const { return slow_peer_; }
+  void ask_last(NodeId peer) { slow_peer_ = peer; }
   const CompressionTotals& written() const { return written_; }
   bool idle() const { return instances_.empty(); }
   std::size_t sweeps() const { return sweeps_; }
@@ -98,6 +115,8 @@ class Proposer {
     Instant admitted_at{};
     Duration last_write{};  ///< how long the last admitted batch took
     Round round{};
+
+    bool is_new() const { return request == wire::RequestId(); }
   };
 
   // Each of these may end the instance.
@@ -107,7 +126,7 @@ class Proposer {
   void on_promised(Instance& instance, Step& step);
   void keep_promises(Instance& instance, Ballot top, Step& step);
   void use_promises(Instance& instance, Step& step);
-  void propose(Instance& instance, Register& state, Step& step);
+  void propose(Instance& instance, Register& state, BatchContext& context, Step& step);
   void on_chosen(Instance& instance, Step& step);
   void on_erased(Instance& instance, const Bytes& tombstone, Step& step);
   void on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid, Step& step);
@@ -138,26 +157,27 @@ class Proposer {
   /// Returns the receipts that the proposal's accepts carry, and drops those from it that the acceptors have.
   std::vector<wire::AtomicReceipt> hand_over(const Instance& instance, Register& state, const Step& step);
   void send_accepts(Instance& instance, Bytes object, Step& step);
-  /// Refuses the batch. Routers take it to another proposer if the cause is no overload, but a disk that hangs.
+  /// Refuses the batch with overload_or_hang().
   void shed(Instance& instance, const Error& overload, Step& step);
   /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
   void reject(Batch& jobs, const Error& error, Step& step, const Selection& selected);
   void answer(Job& job, Step& step);
-  Instance* find(wire::RequestId request);
+  Instance* find(wire::RequestId request) const;
+  Instance* find(const ring::Key& key) const;
 
   Ceiling& ceiling_;
   Acceptor& acceptor_;
   Sync& sync_;
   const RetiredReceipts& retired_;
   const ClockGuard& clock_;
+  redis::ScriptBudget& scripts_;
   Random random_;
   Budget budget_;
-  redis::ScriptBudget scripts_;
   CompressionTotals written_;
   Offloads offloads_;
-  std::map<ring::Key, Instance> instances_;
-  std::map<wire::RequestId, Instance*> by_request_;
-  NodeId slow_peer_;                                     ///< the last one whose promise was late
+  Table<Token, Instance> instances_;
+  Table<wire::RequestId, Instance*> by_request_;
+  NodeId slow_peer_;                                     ///< the last one whose answer to a read or prepare was late
   std::uint64_t reusable_from_{ceiling_.durable() + 1};  ///< ballots of lower rounds are not used again
   std::size_t sweeps_{};
   std::uint64_t swept_{};

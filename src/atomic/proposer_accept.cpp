@@ -20,11 +20,12 @@ std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, R
 }
 
 void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
-  wire::AtomicAccept accept = instance.round.accept;
+  wire::AtomicAccept accept = std::move(instance.round.accept);
   accept.object = std::move(object);
   instance.reservations = {};
   instance.timeout = instance.timeout + (step.view.now - instance.since);  // the others' time begins now
   Tally& tally = instance.round.tally;
+  NodeId last;  // gets the original, and the others a copy
   for (const NodeId node : tally.voters()) {
     if (node == step.self || !tally.unasked(node)) continue;
     if (step.view.flow != nullptr && step.view.flow->lags(node, step.view.now) && tally.can_miss(node)) {
@@ -32,8 +33,10 @@ void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
       continue;
     }
     tally.ask(node);
-    step.send(node, accept);
+    if (last) step.send(last, wire::AtomicAccept(accept));
+    last = node;
   }
+  if (last) step.send(last, std::move(accept));
 }
 
 void Proposer::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {

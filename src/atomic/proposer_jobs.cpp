@@ -17,45 +17,47 @@ constexpr std::size_t hot_queue_min = 256;
 /// The time that a congested replica gets after its backlog was last seen.
 constexpr Duration backlog_timeout = 300ms;
 
-/// Returns when in the first phase the remaining replicas are asked too. The others read after this node, and their
-/// disks are probably as busy: an earlier hedge would add half to their load.
-Duration hedge_delay(Duration own_read) { return 10ms + std::min<Duration>(4 * own_read, 500ms); }
-
 bool is_of_sweep(Purpose purpose) { return purpose == Purpose::sweep || purpose == Purpose::expiry; }
 
 }  // namespace
 
-void Proposer::submit(NodeId from, wire::AtomicForward request, Purpose purpose, Step& step) {
-  const std::size_t bytes = request.key.size() + request.operation.value.size() + request.operation.receipts.size();
-  const auto key = step.owned_key(std::move(request.key), request.epoch);
-  if (key && is_of_sweep(purpose) && instances_.contains(*key)) return;
-  if (auto taken = key ? budget_.take(bytes, step.out) : std::unexpected(key.error()); !taken)
-    return step.send(from, wire::AtomicOutcome{request.request, taken.error()});
+Duration hedge_delay(Duration expected) { return 10ms + std::min<Duration>(4 * expected, 500ms); }
 
-  const Instant now = step.view.now;
-  Job job{from,  request.request,   std::move(request.operation), purpose, now, now + request.ttl,
-          bytes, request.subscribes};
+Error overload_or_hang(const Error& overload, const port::View& view) {
+  return view.flow != nullptr && view.flow->disk().window.is_stalled(view.now) ? disk_hangs() : overload;
+}
+
+void send_result(const Job& job, wire::AtomicResult&& result, Step& step) {
+  wire::AtomicOutcome outcome{job.request, std::nullopt, std::move(result)};
+  if (job.from == step.self || is_write(job.operation)) return step.reply(job.from, std::move(outcome));
+  flow::send_reply(job.from, std::move(outcome), job.deadline, step.out);
+}
+
+void Proposer::submit(const ring::Key& key, Job&& job, Step& step) {
+  Instance* running = find(key);
+  if (running != nullptr && is_of_sweep(job.purpose)) return;
+  job.bytes = bytes_of(key, job.operation);
+  if (auto taken = budget_.take(job.bytes, step.out); !taken)
+    return step.reply(job.from, wire::AtomicOutcome{job.request, taken.error()});
+
   if (Operation& operation = job.operation; is_write(operation)) {
     // 0.4.0 forwards writes without an id. They need a receipt too, since a rival may complete their proposal.
-    job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key->token) : random_.nonzero();
+    job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key.token) : random_.nonzero();
     if (operation.kind == Operation::Kind::remove || operation.expires != 0) operation.ttl_ms = 0;
-    if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key->bucket()).ttl_ms;
+    if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key.bucket()).ttl_ms;
   } else if (operation.has_program()) {
     job.fingerprint = random_.nonzero();  // the seed of its choices
   }
-  sweeps_ += is_of_sweep(purpose) ? 1 : 0;
-  const auto [entry, is_new] = instances_.try_emplace(*key);
-  Instance& instance = entry->second;
+  sweeps_ += is_of_sweep(job.purpose) ? 1 : 0;
+  Instance& instance = running != nullptr ? *running : instances_.emplace(key.token, key);
   if (instance.phase == Phase::held && job.operation.kind == Operation::Kind::remove && job.operation.if_version) {
     instance.queue.push_front(std::move(job));
     return begin(instance, step);
   }
   instance.queue.push_back(std::move(job));
-  if (instance.round.sweep) instance.timeout = std::min(instance.timeout, now + short_timeout);
+  if (instance.round.sweep) instance.timeout = std::min(instance.timeout, step.view.now + short_timeout);
   if (instance.phase == Phase::prepared) return use_promises(instance, step);
-  if (!is_new) return;
-  instance.key = *key;
-  begin(instance, step);
+  if (running == nullptr) begin(instance, step);
 }
 
 Result<> Proposer::admit_read(const Instance& instance, Step& step) {
@@ -98,8 +100,7 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
 
 void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
   ensure(step.view.flow != nullptr, "only flow control sheds a batch");
-  const bool hangs = step.view.flow->disk().window.is_stalled(step.view.now);
-  reject(instance.batch, hangs ? disk_hangs() : overload, step, [](const Job&) { return true; });
+  reject(instance.batch, overload_or_hang(overload, step.view), step, [](const Job&) { return true; });
 }
 
 Duration Proposer::longest_round_trip(const Instance& instance, const Step& step) {
@@ -151,16 +152,12 @@ void Proposer::answer(Job& job, Step& step) {
     --sweeps_;
     return;
   }
-  if (job.result) {
-    wire::AtomicOutcome outcome{job.request, std::nullopt, *std::move(job.result)};
-    if (job.from == step.self || is_write(job.operation)) return step.send(job.from, std::move(outcome));
-    return flow::send_reply(job.from, std::move(outcome), job.deadline, step.out);
-  }
+  if (job.result) return send_result(job, *std::move(job.result), step);
   Error& error = job.result.error();
   // A refusal promises that the write has no effect. But any later round may build on a stored proposal (P2c).
   if (job.proposals > 0 && error.code == ErrorCode::overloaded) error.message = "its replicas are overloaded";
   if (job.proposals > 0) error.code = ErrorCode::in_doubt;
-  step.send(job.from, wire::AtomicOutcome{job.request, std::move(error)});
+  step.reply(job.from, wire::AtomicOutcome{job.request, std::move(error)});
 }
 
 /// Answers the batch, and turns to the queue. Any results must come from a chosen state.
@@ -201,11 +198,10 @@ void Proposer::give_up(Instance& instance, const Error& error, Step& step) {
 }
 
 void Proposer::on_peer_lost(NodeId peer, Step& step) {
-  for (auto next = instances_.begin(); next != instances_.end();) {
-    Instance& instance = (next++)->second;
+  instances_.for_each([&](Instance& instance) {
     if (instance.phase != Phase::prepared && instance.round.tally.awaits(peer))
       on_refusal(instance, peer, std::nullopt, 0, step);
-  }
+  });
 }
 
 bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
@@ -225,13 +221,12 @@ bool Proposer::waits_for_backlog(const Round& round, const Step& step) {
 void Proposer::poll(Step& step) {
   const Instant now = step.view.now;
   const Error late{ErrorCode::timed_out, "too few replicas of the key answered in time"};
-  for (auto next = instances_.begin(); next != instances_.end();) {
-    Instance& instance = (next++)->second;
+  instances_.for_each([&](Instance& instance) {
     for (auto* jobs : {&instance.batch, &instance.queue})
       reject(*jobs, late, step, [&](const Job& job) { return now >= job.deadline; });
     shed_late(instance, step);
     const Tally& tally = instance.round.tally;
-    if (instance.phase == Phase::waiting) continue;
+    if (instance.phase == Phase::waiting) return;
     if (instance.phase == Phase::backoff || instance.phase == Phase::held) {
       if (now >= instance.timeout) begin(instance, step);
     } else if (instance.phase == Phase::prepared) {
@@ -244,11 +239,12 @@ void Proposer::poll(Step& step) {
       instance.round.awaits_all = false;
       advance(instance, step);
     } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay(instance.round.own_read)) {
+      // The others' disks are probably as busy as this node's, so an earlier hedge would add half to their load.
       for (const NodeId node : tally.voters())
         if (node != step.self && tally.awaits(node) && !tally.awaits(slow_peer_)) slow_peer_ = node;
       send_prepares(instance, true, step);
     }
-  }
+  });
 }
 
 }  // namespace starling::atomic

@@ -1,12 +1,10 @@
 #include "atomic/round.hpp"
 
 #include <algorithm>
-#include <bit>
 
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
-#include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 
 namespace starling::atomic {
@@ -17,6 +15,13 @@ namespace {
 constexpr std::uint32_t chosen_flag = 1U << 4;  ///< the recorded votes are a majority; this outlasts a ring change
 constexpr unsigned voters_shift = 5;            ///< Tally::bit(), in the ballot's version of the partition
 
+/// Pairs each vote with a member of the list that has not voted, and returns whether a vote is left.
+bool is_majority(std::uint32_t votes, std::uint32_t list) {
+  std::uint32_t yes = list & votes;
+  for (std::uint32_t others = list & ~votes; others != 0; others &= others - 1) yes &= yes - 1;
+  return yes != 0;
+}
+
 }  // namespace
 
 std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId proposer, NodeId acceptor) {
@@ -25,43 +30,44 @@ std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId p
   return votes << voters_shift | (tally.choose(votes) ? chosen_flag : 0);
 }
 
-Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum)
-    : voters_(ring.owners(partition)) {
-  const auto read = ring.preference_list(partition);
-  const bool both = quorum != Quorum::read_list;
-  const auto written = ring.write_lists(partition);
-  for (std::size_t i = 0; i < lists_.size(); ++i)
-    for (const NodeId node : both ? written[i] : read) lists_[i] |= bit(node);
+bool shows_chosen(const causal::Object& row) {
+  const causal::Sibling* top = top_sibling(row);
+  return top == nullptr || (top->flags & chosen_flag) != 0;
+}
+
+Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum) {
+  for (const NodeId node : ring.preference_list(partition)) voters_.at(size_++) = node;
+  lists_.fill((1U << size_) - 1);
+  for (std::size_t i = 0; i < lists_.size() && !ring.settled(); ++i) {
+    const std::span<const NodeId> written = ring.write_lists(partition)[i];
+    std::uint32_t list = 0;
+    for (const NodeId node : written) {
+      if (bit(node) == 0) voters_.at(size_++) = node;
+      list |= bit(node);
+    }
+    if (quorum != Quorum::read_list) lists_[i] = list;
+  }
   required_ = quorum == Quorum::all ? lists_[0] | lists_[1] : bit(self);
-  for (const NodeId node : voters_) {
+  for (const NodeId node : voters()) {
     if (node == self || !ring.is_fenced(node)) continue;
     no_ |= bit(node);
     if (ring.is_excluded(node)) required_ &= ~bit(node);  // its resync drops the proposals that a sweep would cover
   }
 }
 
-std::uint32_t Tally::bit(NodeId node) const {
-  const auto found = std::ranges::find(voters_, node);
-  return found == voters_.end() ? 0 : 1U << (found - voters_.begin());
-}
-
 bool Tally::suffice(std::uint32_t votes) const { return (votes & required_) == required_ && choose(votes); }
 
-bool Tally::choose(std::uint32_t votes) const {
-  const auto has_majority = [&](std::uint32_t list) { return 2 * std::popcount(votes & list) > std::popcount(list); };
-  return std::ranges::all_of(lists_, has_majority);
-}
+bool Tally::choose(std::uint32_t votes) const { return is_majority(votes, lists_[0]) && is_majority(votes, lists_[1]); }
 
-Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender) {
+void Promises::add(const wire::AtomicPromise& promise, causal::Object&& row, std::uint32_t sender) {
   ensure(sender != 0, "only a voter promises");
-  auto row = causal::decode_filled_object(promise.object);
-  if (!row) return std::unexpected(std::move(row.error()));
-  const std::uint64_t digest = causal::digest(*row);
+  const std::uint64_t digest = causal::digest(row);
   const bool values_omitted = own_digest_ == digest;
-  if (!own_digest_) own_digest_ = digest;
+  const bool is_own = !own_digest_;
+  if (is_own) own_digest_ = digest;
   after_crash_ |= promise.after_crash;
   settled_ &= promise.settled && digest == *own_digest_;
-  for (const causal::Sibling& copy : row->siblings)
+  for (const causal::Sibling& copy : row.siblings)
     flags_.emplace_back(copy.dot, copy.flags | (planted(Bug::copy_counted_as_vote) ? sender << voters_shift : 0));
   for (const wire::AtomicReceipt& receipt : promise.receipts) retired_.add(from_wire(receipt));
   // A receipt may be at just one of this majority, so the shortest memory counts.
@@ -72,20 +78,17 @@ Result<> Promises::add(const wire::AtomicPromise& promise, std::uint32_t sender)
   const auto lost_by = [](const causal::Object& other, const causal::Object& intact) {
     return !other.live() && causal::check_for_lost_row(intact, other) != causal::JoinCheck::sound;
   };
-  const bool lost_there = verified_ && lost_by(*row, joined_);
-  const bool lost_here = promise.verified && !values_omitted && lost_by(joined_, *row);
+  const bool lost_there = verified_ && lost_by(row, joined_);
+  const bool lost_here = !is_own && promise.verified && !values_omitted && lost_by(joined_, row);
   row_lost_ |= lost_there || lost_here;
-  if (lost_there) return {};
+  if (lost_there) return;
   if (lost_here) joined_ = {};
-  verified_ |= promise.verified && row->live();
-  joined_ = causal::join(std::move(joined_), *std::move(row));
-  return {};
+  verified_ |= promise.verified && row.live();
+  joined_ = is_own ? std::move(row) : causal::join(std::move(joined_), std::move(row));
 }
 
-void Promises::add_refused(BytesView row) {
-  const auto object = causal::decode_filled_object(row);
-  if (const causal::Sibling* top = object ? top_sibling(*object) : nullptr)
-    refused_.emplace_back(top->dot, ballot_of(*top));
+void Promises::add_refused(const causal::Object& row) {
+  if (const causal::Sibling* top = top_sibling(row)) refused_.emplace_back(top->dot, ballot_of(*top));
 }
 
 bool Promises::miss_proposal() const {

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "atomic/register.hpp"
@@ -14,6 +15,8 @@ namespace starling::atomic {
 /// The flags of a stored proposal record durable votes for it: the proposer's, and that of the acceptor that stored
 /// this copy first. Repair and transfer may copy them, since they name the voters. Returns the flags for these two.
 std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId proposer, NodeId acceptor);
+/// Returns whether the row has no proposal, or records the votes of a majority for its highest.
+bool shows_chosen(const causal::Object& row);
 
 /// Counts the votes in one phase of a round. The proposer's own vote is always needed.
 class Tally {
@@ -27,7 +30,8 @@ class Tally {
   Tally() = default;
   Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum);
 
-  const std::vector<NodeId>& voters() const { return voters_; }
+  /// Returns the partition's owners, in the order of Ring::owners().
+  std::span<const NodeId> voters() const { return {voters_.data(), size_}; }
   void ask(NodeId node) { asked_ |= bit(node); }
   void vote(NodeId node, bool yes) {
     (yes ? yes_ : no_) |= bit(node);
@@ -43,14 +47,19 @@ class Tally {
   bool can_miss(NodeId node) const { return suffice(~no_ & ~bit(node)); }
   /// Returns whether these votes would win the phase.
   bool suffice(std::uint32_t votes) const;
-  bool all_answered() const { return (yes_ | no_) + 1 == 1U << voters_.size(); }
+  bool all_answered() const { return (yes_ | no_) + 1 == 1U << size_; }
 
-  std::uint32_t bit(NodeId node) const;
+  std::uint32_t bit(NodeId node) const {
+    for (std::uint32_t place = 0; place < size_; ++place)
+      if (voters_[place] == node) return 1U << place;
+    return 0;
+  }
   /// Returns whether the votes are a majority of each list.
   bool choose(std::uint32_t votes) const;
 
  private:
-  std::vector<NodeId> voters_;
+  std::array<NodeId, ring::replicas_max + 1> voters_{};  ///< the two lists differ in one place
+  std::uint32_t size_{};
   std::array<std::uint32_t, 2> lists_{};  ///< all sets have one bit per voter
   std::uint32_t required_{};
   std::uint32_t asked_{};
@@ -62,9 +71,9 @@ class Tally {
 class Promises {
  public:
   /// `sender`: its Tally::bit().
-  Result<> add(const wire::AtomicPromise& promise, std::uint32_t sender);
+  void add(const wire::AtomicPromise& promise, causal::Object&& row, std::uint32_t sender);
   /// Notes the row that came with a refusal. It is no promise, and may be stale.
-  void add_refused(BytesView row);
+  void add_refused(const causal::Object& row);
   /// Returns whether such a row has a proposal that none of the promises knows, although one of their senders may
   /// have lost its vote for it in a crash.
   bool miss_proposal() const;

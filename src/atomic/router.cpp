@@ -25,15 +25,13 @@ constexpr Duration admission_wait = 1s;
 constexpr Duration transit_allowance = 1s;
 constexpr const char* no_answer = "a replica that had the request has stopped answering";
 
-std::size_t bytes_of(const port::AtomicRequest& request) {
-  return request.key.bytes.size() + request.operation.value.size() + request.operation.receipts.size();
-}
+std::size_t size_of(const port::AtomicRequest& request) { return bytes_of(request.key, request.operation); }
 
 /// Returns how long a proposer may be silent because of the request's size. A second proposer would duel with the
 /// first, and each of their rounds sends the value again.
 Duration transfer_allowance(const port::AtomicRequest& request) {
   constexpr Duration per_byte = 15us;
-  return std::min(per_byte * static_cast<Duration::rep>(bytes_of(request)), *request.timeout / 2);
+  return std::min(per_byte * static_cast<Duration::rep>(size_of(request)), *request.timeout / 2);
 }
 
 bool seems_down(NodeId node, const port::View& view) {
@@ -89,21 +87,9 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
   return ring::check_upgraded(policy, ring::Feature::atomic_keys);
 }
 
-std::vector<Router::Route> Router::take_routes(const auto& selected) {
-  std::vector<Route> taken;
-  for (auto next = routes_.begin(); next != routes_.end();)
-    if (const auto entry = next++; selected(entry->second)) taken.push_back(std::move(routes_.extract(entry).mapped()));
-  return taken;
-}
-
-void Router::wait(Route route) {
-  const wire::RequestId id = route.id;
-  routes_.emplace_hint(routes_.end(), id, std::move(route));
-}
-
-void Router::on_client(port::ClientToken client, port::AtomicRequest request, Step& step) {
+void Router::on_client(port::ClientToken client, port::AtomicRequest&& request, Step& step) {
   auto admitted = check_request(request, step.view.ring.policy());
-  if (admitted) admitted = budget_.take(bytes_of(request), step.out);
+  if (admitted) admitted = budget_.take(size_of(request), step.out);
   if (!admitted) return step.out.answer(client, port::Failure{std::move(admitted.error()), {}});
   const Instant deadline = step.view.now + *request.timeout;
   const bool lacks_id = is_write(request.operation) && request.operation.request_id == 0;
@@ -111,7 +97,8 @@ void Router::on_client(port::ClientToken client, port::AtomicRequest request, St
   if (lacks_id) assign_session(request.operation);
   const bool peeks = request.operation.kind == Operation::Kind::query && !step.view.has_slow_disk(step.self) &&
                      std::ranges::count(step.view.ring.preference_list(step.partition_of(request.key)), step.self) > 0;
-  forward({client, std::move(request), deadline, lacks_id, peeks}, step);
+  const wire::RequestId id = step.next_request();
+  forward(routes_.emplace(id, id, client, std::move(request), deadline, lacks_id, peeks), step);
 }
 
 void Router::assign_session(Operation& operation) {
@@ -125,114 +112,142 @@ void Router::assign_session(Operation& operation) {
 }
 
 void Router::read_and_subscribe(ring::Key key, Step& step) {
-  forward({std::nullopt, {std::move(key), {}, subscribed_read_timeout}, step.view.now + subscribed_read_timeout}, step);
+  const wire::RequestId id = step.next_request();
+  port::AtomicRequest request{std::move(key), {}, subscribed_read_timeout};
+  forward(routes_.emplace(id, id, std::nullopt, std::move(request), step.view.now + subscribed_read_timeout), step);
 }
 
-void Router::forward(Route route, Step& step) {
-  const ring::Key& key = route.request.key;
-  if (route.id == wire::RequestId()) route.id = step.next_request();
-  const Duration left = route.deadline - step.view.now;
-  const Duration waited = *route.request.timeout - left;
-  const bool may_wait = left > 3 * retry_pause && (step.view.admitted || waited < admission_wait);
+void Router::forward(Route& route, Step& step) {
   route.since = step.view.now;
-  route.proposer = choose_proposer(key, route.tried, step);
+  route.proposer = choose_proposer(route.request.key, route.tried, step);
   if (route.proposer == route.slow_proposer) route.slow_proposer = {};
   if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
   const bool may_be_held = step.view.flow != nullptr && !route.was_held && is_write(route.request.operation);
   if (flow::Gate* gate = may_be_held ? step.view.flow->replica(route.proposer) : nullptr;
       gate != nullptr && !gate->admits_request(step.view.now))
-    return hold(std::move(route), *gate, step);
+    return hold(route, *gate, step);
   if (step.view.flow != nullptr && !is_write(route.request.operation) && route.tried.empty())
     if (auto admitted = step.view.flow->admit_read({&route.proposer, 1}, 1, step.view, step.out); !admitted)
       return refuse(route, std::move(admitted.error()), step);
-  if (route.proposer) {
-    if (route.proposer != step.self) step.out.notice(port::NoticeKind::request_forwarded);
-    Operation operation = route.request.operation;
+  if (route.proposer) return send_attempt(route, step);
+
+  const Duration left = route.deadline - step.view.now;
+  const bool may_wait =
+      left > 3 * retry_pause && (step.view.admitted || *route.request.timeout - left < admission_wait);
+  if (!route.error || !is_transient(route.error->code) || !may_wait)
+    return refuse(route, route.error.value_or(Error{ErrorCode::unavailable, "no replica of the key is reachable"}),
+                  step);
+  route.tried.clear();
+  route.error.reset();
+}
+
+void Router::send_attempt(const Route& route, Step& step) {
+  const port::AtomicRequest& request = route.request;
+  const Instant now = step.view.now;
+  const Duration left = route.deadline - now;
+  const Duration waited = *request.timeout - left;
+  const auto attempt = [&] {
+    Operation operation = request.operation;
     // A write that may have another attempt carries its age, so that the proposer checks how far its receipts reach.
     const bool client_may_have_retried = route.was_held && waited >= 1s && !route.has_own_session;
     if (operation.retry_age_ms)
       *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
     else if (route.may_be_applied() || client_may_have_retried)
       operation.retry_age_ms = waited / 1ms;
-    // The proposer gives up first, since only it can tell that a write had no effect.
-    step.send(route.proposer, wire::AtomicForward{route.id, step.version_of(key), key.bytes, std::move(operation),
-                                                  left * 9 / 10, !route.client});
-  } else if (route.error && is_transient(route.error->code) && may_wait) {
-    route.tried.clear();
-    route.error.reset();
-  } else {
-    return refuse(route, route.error.value_or(Error{ErrorCode::unavailable, "no replica of the key is reachable"}),
-                  step);
+    return operation;
+  };
+  // The proposer gives up first, since only it can tell that a write had no effect.
+  const Duration ttl = left * 9 / 10;
+  const bool subscribes = !route.client;
+  if (route.proposer == step.self) {
+    const Purpose purpose = route.peeks ? Purpose::peek : Purpose::client;
+    return run_here(request.key, {step.self, route.id, attempt(), purpose, now, now + ttl, subscribes}, request.earlier,
+                    step);
   }
-  wait(std::move(route));
+  step.out.notice(port::NoticeKind::request_forwarded);
+  step.send(route.proposer,
+            wire::AtomicForward{route.id, step.version_of(request.key), request.key.bytes, attempt(), ttl, subscribes});
 }
 
-void Router::hold(Route route, flow::Gate& gate, Step& step) {
+void Router::on_message(NodeId from, wire::AtomicForward&& forward, Step& step) {
+  const auto key = step.owned_key(std::move(forward.key), forward.epoch);
+  if (!key) return step.reply(from, wire::AtomicOutcome{forward.request, key.error()});
+  const Instant now = step.view.now;
+  run_here(*key,
+           {from, forward.request, std::move(forward.operation), Purpose::client, now, now + forward.ttl,
+            forward.subscribes},
+           {}, step);
+}
+
+void Router::run_here(const ring::Key& key, Job&& job, port::EarlierRead earlier, Step& step) {
+  if (!learner_.take(key, job, earlier, step)) proposer_.submit(key, std::move(job), step);
+}
+
+void Router::hold(Route& route, flow::Gate& gate, Step& step) {
   ensure(!route.was_held, "a router holds a write once at most");
   const auto then = [this, request = route.id](const Result<>& turn, const port::View& view, port::Outbox& out) {
     run_later(view, out, [&](Step& later) {
-      auto held = routes_.extract(request);
-      if (!held) return;
-      held.mapped().is_held = false;
-      if (!turn) return on_failure(std::move(held.mapped()), turn.error(), later);
-      forward(std::move(held.mapped()), later);
+      Route* held = routes_.find(request);
+      if (held == nullptr) return;
+      held->is_held = false;
+      if (!turn) return on_failure(*held, turn.error(), later);
+      forward(*held, later);
     });
   };
-  step.view.flow->hold(gate, {flow::write_overhead + bytes_of(route.request), then},
+  step.view.flow->hold(gate, {flow::write_overhead + size_of(route.request), then},
                        route.deadline - *route.request.timeout, route.deadline, step.view.now);
   route.proposer = {};
   route.is_held = route.was_held = true;
-  wait(std::move(route));
 }
 
-void Router::on_message(NodeId from, wire::AtomicOutcome outcome, Step& step) {
-  const auto found = routes_.find(outcome.request);
-  if (found == routes_.end()) return;
-  if (Route& route = found->second; route.proposer != from) {
+void Router::on_message(NodeId from, wire::AtomicOutcome&& outcome, Step& step) {
+  Route* found = routes_.find(outcome.request);
+  if (found == nullptr) return;
+  Route& route = *found;
+  if (route.proposer != from) {
     if (route.slow_proposer != from) return;
     route.take_slow_proposer();
     route.in_doubt |= outcome.error && outcome.error->code == ErrorCode::in_doubt;
     const Operation& operation = route.request.operation;
     if (outcome.error || (is_write(operation) && !is_final(operation, outcome.result))) return;
   }
-  Route route = std::move(routes_.extract(found).mapped());
-  if (outcome.error) return on_failure(std::move(route), *std::move(outcome.error), step);
+  if (outcome.error) return on_failure(route, *std::move(outcome.error), step);
   // "Not applied" is no answer while an abandoned attempt could still apply the write.
   if (route.unanswered > 0 && !is_final(route.request.operation, outcome.result))
     return refuse(route, {ErrorCode::in_doubt, no_answer}, step);
   answer(route, std::move(outcome.result), step);
 }
 
-void Router::on_failure(Route route, Error error, Step& step) {
+void Router::on_failure(Route& route, Error error, Step& step) {
   route.in_doubt |= error.code == ErrorCode::in_doubt;
   const auto is_worth_awaiting = [&](NodeId slow) {
     return slow && (route.may_be_applied() || !seems_down(slow, step.view));
   };
   if (error.code == ErrorCode::overloaded && is_worth_awaiting(route.slow_proposer)) {
     route.proposer = route.take_slow_proposer();
-    return wait(std::move(route));
+    return;
   }
   // A second proposer would only add to an overload, and refuse the same program.
   const bool is_late = error.code == ErrorCode::timed_out ||
                        (route.in_doubt && route.deadline - step.view.now < *route.request.timeout / 8);
   if (is_late || error.code == ErrorCode::overloaded || error.code == ErrorCode::invalid)
     return refuse(route, std::move(error), step);
-  if (std::exchange(route.peeks, false)) return forward(std::move(route), step);
+  if (std::exchange(route.peeks, false)) return forward(route, step);
   route.tried.push_back(route.proposer);
   if (!route.error || is_transient(error.code)) route.error = std::move(error);
-  forward(std::move(route), step);
+  forward(route, step);
 }
 
-void Router::abandon(Route route, Step& step) {
+void Router::abandon(Route& route, Step& step) {
   if (is_write(route.request.operation)) ++route.unanswered;
-  on_failure(std::move(route), {ErrorCode::unavailable, no_answer}, step);
+  on_failure(route, {ErrorCode::unavailable, no_answer}, step);
 }
 
 void Router::on_peer_lost(NodeId peer, Step& step) {
-  for (auto& [id, route] : routes_)
+  routes_.for_each([&](Route& route) {
     if (route.slow_proposer == peer) route.slow_proposer = {};
-  for (Route& route : take_routes([&](const Route& one) { return one.proposer == peer; }))
-    abandon(std::move(route), step);
+    if (route.proposer == peer) abandon(route, step);
+  });
 }
 
 bool Router::should_move(const Route& route, Step& step) {
@@ -252,24 +267,20 @@ bool Router::should_move(const Route& route, Step& step) {
 
 void Router::poll(Step& step) {
   const Instant now = step.view.now;
-  for (const auto& [request, route] : routes_)
+  routes_.for_each([&](Route& route) {
     if (step.view.flow != nullptr && now >= route.since + probe_delay)
       step.view.flow->probe(route.proposer, now, step.out);
-  for (Route& route : take_routes([&](const Route& one) { return should_move(one, step); })) {
-    route.slow_proposer = route.proposer;
-    abandon(std::move(route), step);
-  }
-
-  const auto is_due = [&](const Route& one) {
-    return now >= (one.proposer || one.is_held ? one.deadline : one.since + retry_pause);
-  };
-  for (Route& route : take_routes(is_due)) {
+    if (should_move(route, step)) {
+      route.slow_proposer = route.proposer;
+      return abandon(route, step);
+    }
+    if (now < (route.proposer || route.is_held ? route.deadline : route.since + retry_pause)) return;
     route.in_doubt |= route.proposer && is_write(route.request.operation);
     if (now < route.deadline)
-      forward(std::move(route), step);
+      forward(route, step);
     else
       refuse(route, {ErrorCode::timed_out, "the replicas of the key did not answer in time"}, step);
-  }
+  });
 }
 
 void Router::refuse(const Route& route, Error error, Step& step) {
@@ -287,12 +298,17 @@ void Router::refuse(const Route& route, Error error, Step& step) {
   answer(route, port::Failure{std::move(error), {}}, step);
 }
 
-void Router::answer(const Route& route, port::ClientReply reply, Step& step) {
-  if (!route.client) return reads_.push_back({route.request.key, std::move(reply)});
-  const Operation& operation = route.request.operation;
-  if (route.has_own_session) idle_sessions_.push_back({operation.session, operation.sequence});
-  budget_.release(bytes_of(route.request));
-  step.out.answer(*route.client, std::move(reply));
+template <class Reply>
+void Router::answer(const Route& route, Reply&& reply, Step& step) {
+  if (route.client) {
+    const Operation& operation = route.request.operation;
+    if (route.has_own_session) idle_sessions_.push_back({operation.session, operation.sequence});
+    budget_.release(size_of(route.request));
+    step.out.answer(*route.client, std::forward<Reply>(reply));
+  } else {
+    reads_.emplace_back(route.request.key, std::forward<Reply>(reply));
+  }
+  routes_.erase(route.id, route);
 }
 
 }  // namespace starling::atomic

@@ -1,10 +1,10 @@
 #pragma once
 
-#include <map>
 #include <optional>
 #include <vector>
 
-#include "atomic/step.hpp"
+#include "atomic/learner.hpp"
+#include "atomic/table.hpp"
 #include "base/random.hpp"
 #include "flow/control.hpp"
 
@@ -17,28 +17,26 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
 /// Safety does not depend on the choice. Answers every request once, by its deadline.
 class Router {
  public:
-  explicit Router(Random random) : random_(random) {}
+  Router(Learner& learner, Proposer& proposer, Random random)
+      : learner_(learner), proposer_(proposer), random_(random) {}
 
   RunLater run_later;
 
   /// The request's timeout must be set. A write without an id gets one in a session of this node.
-  void on_client(port::ClientToken client, port::AtomicRequest request, Step& step);
+  void on_client(port::ClientToken client, port::AtomicRequest&& request, Step& step);
   /// Reads the key for Watches. Its result comes by take_subscribed_reads().
   void read_and_subscribe(ring::Key key, Step& step);
   std::vector<std::pair<ring::Key, port::ClientReply>> take_subscribed_reads() { return std::exchange(reads_, {}); }
-  void on_message(NodeId from, wire::AtomicOutcome outcome, Step& step);
+  void on_message(NodeId from, wire::AtomicForward&& forward, Step& step);
+  void on_message(NodeId from, wire::AtomicOutcome&& outcome, Step& step);
   void on_peer_lost(NodeId peer, Step& step);
   void poll(Step& step);
 
-  /// Returns whether this attempt is a Purpose::peek.
-  bool peeks(wire::RequestId request) const {
-    const auto found = routes_.find(request);
-    return found != routes_.end() && found->second.peeks;
-  }
   std::size_t in_flight() const { return routes_.size(); }
 
  private:
   struct Route {
+    wire::RequestId id;                       ///< of all its attempts
     std::optional<port::ClientToken> client;  ///< none for read_and_subscribe()
     port::AtomicRequest request;
     Instant deadline;
@@ -46,7 +44,6 @@ class Router {
     bool peeks{};            ///< a query first tries this node, if it is a replica, which saves forwarding
     NodeId proposer{};       ///< none during a pause
     NodeId slow_proposer{};  ///< was left for being slow, and may still answer
-    wire::RequestId id{};    ///< of all its attempts
     Instant since{};         ///< the start of the attempt or pause
     std::vector<NodeId> tried{};
     std::optional<Error> error{};
@@ -68,23 +65,28 @@ class Router {
   };
 
   void assign_session(wire::AtomicOperation& operation);
-  void forward(Route route, Step& step);
+  void send_attempt(const Route& route, Step& step);
+  void run_here(const ring::Key& key, Job&& job, port::EarlierRead earlier, Step& step);
   /// Has a write wait until its proposer's link and disk have space (flow/control.hpp).
-  void hold(Route route, flow::Gate& gate, Step& step);
-  void on_failure(Route route, Error error, Step& step);
+  void hold(Route& route, flow::Gate& gate, Step& step);
   static bool should_move(const Route& route, Step& step);
-  /// Stops waiting for the proposer, which may still run the operation.
-  void abandon(Route route, Step& step);
-  void wait(Route route);
-  void refuse(const Route& route, Error error, Step& step);
-  void answer(const Route& route, port::ClientReply reply, Step& step);
-  std::vector<Route> take_routes(const auto& selected);
 
+  // Each of these may end the route.
+  void forward(Route& route, Step& step);
+  void on_failure(Route& route, Error error, Step& step);
+  /// Stops waiting for the proposer, which may still run the operation.
+  void abandon(Route& route, Step& step);
+  void refuse(const Route& route, Error error, Step& step);
+  template <class Reply>
+  void answer(const Route& route, Reply&& reply, Step& step);
+
+  Learner& learner_;
+  Proposer& proposer_;
   Random random_;
   Budget budget_;
   std::vector<Session> idle_sessions_;
   std::vector<std::pair<ring::Key, port::ClientReply>> reads_;
-  std::map<wire::RequestId, Route> routes_;
+  Table<wire::RequestId, Route> routes_;
 };
 
 }  // namespace starling::atomic

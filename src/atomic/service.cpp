@@ -3,6 +3,7 @@
 #include "atomic/handover.hpp"
 #include "atomic/sweeper.hpp"
 #include "atomic/watches.hpp"
+#include "causal/codec.hpp"
 #include "port/asker.hpp"
 #include "storage/transient_records.hpp"
 
@@ -25,65 +26,75 @@ struct Service::Roles {
         retired(boot.records, now),
         sync(ceiling, boot.record(storage::witnessed_votes_record), !boot.damage.empty() || !boot.lost.empty(),
              boot.unclean_stop, recovering),
-        proposer(ceiling, acceptor, sync, retired, clock, Random(boot.nonce)),
-        router(Random(~boot.nonce)) {
+        proposer(ceiling, acceptor, sync, retired, clock, scripts, Random(boot.nonce)),
+        learner(proposer, acceptor, sync, scripts, Random(boot.nonce + 1)),
+        router(learner, proposer, Random(~boot.nonce)) {
     router.run_later = proposer.run_later = [this](const port::View& view, port::Outbox& out, const auto& reaction) {
       run(view, out, reaction);
     };
   }
 
-  /// Runs a reaction, and delivers the messages that the roles send to this node.
+  /// Runs a reaction, and delivers the replies that the roles send to this node.
   void run(const port::View& view, port::Outbox& out, const auto& reaction) {
-    Step step{view, self, last_request, loopback, out};
+    Step step{view, self, last_request, own_replies, out};
     clock.observe(view);
     if (sync.has_lost_data()) retired.on_data_lost();
     reaction(step);
-    // Messages to this node wait until the reaction has ended, so none finds a role in the middle of a change.
     do {
-      for (; !loopback.empty(); loopback.pop_front()) deliver(self, loopback.front(), step);
+      while (!own_replies.empty()) deliver_own_replies(step);
       watches.poll(step);
-    } while (!loopback.empty());
+    } while (!own_replies.empty());
     arm(view, out);
   }
 
   void arm(const port::View& view, port::Outbox& out) {
     const bool starting = sync.starting() && view.ring.policy().allows(ring::Feature::atomic_keys);
-    const auto due = starting || router.in_flight() > 0 || !proposer.idle() ? view.now + tick : watches.due();
+    const bool has_work = starting || router.in_flight() > 0 || learner.has_reads() || !proposer.idle();
+    const auto due = has_work ? view.now + tick : watches.due();
     if (!due || (armed_for && armed_for <= due)) return;
     armed_for = due;
     out.arm({port::Room::atomic, ++last_timer}, *due);
   }
 
-  void deliver(NodeId from, wire::Message& message, Step& step) {
-    std::visit(
-        [&]<class T>(T& one) {
-          if constexpr (std::same_as<T, wire::AtomicForward>) {
-            if (from != self) clock.add_stall(one.operation);
-            const Purpose purpose = from == self && router.peeks(one.request) ? Purpose::peek : Purpose::client;
-            proposer.submit(from, std::move(one), purpose, step);
-          } else if constexpr (std::same_as<T, wire::AtomicOutcome>) {
-            if (from == self && port::asker_of(one.request) == port::Room::coordinator && one.request.value != 0)
-              return step.out.send_locally(std::move(one));
-            handover.on_message(one, step);
-            router.on_message(from, std::move(one), step);
-          } else if constexpr (port::OneOf<T, wire::AtomicPrepare, wire::AtomicAccept>) {
-            acceptor.on_request(from, std::move(one), step);
-          } else if constexpr (port::OneOf<T, wire::AtomicPromise, wire::AtomicAccepted>) {
-            proposer.on_message(from, one, step);
-          } else if constexpr (std::same_as<T, wire::AtomicChanged>) {
-            watches.on_message(one, step);
-          } else if constexpr (std::same_as<T, wire::AtomicReceipts>) {
-            retired.accept(one.receipts, step);
-          } else if constexpr (Message<T>) {
-            sync.on_message(from, one, step);
-          }
-        },
-        message);
+  void deliver_own_replies(Step& step) {
+    delivered.swap(own_replies);
+    for (OwnReply& reply : delivered) std::visit([&](auto& one) { deliver(self, one, step); }, reply);
+    delivered.clear();
+  }
+
+  template <class T>
+  void deliver(NodeId from, T& message, Step& step) {
+    if constexpr (std::same_as<T, wire::AtomicForward>) {
+      if (from != self) clock.add_stall(message.operation);
+      router.on_message(from, std::move(message), step);
+    } else if constexpr (std::same_as<T, wire::AtomicOutcome>) {
+      if (from == self && port::asker_of(message.request) == port::Room::coordinator && message.request.value != 0)
+        return step.out.send_locally(std::move(message));
+      handover.on_message(message, step);
+      router.on_message(from, std::move(message), step);
+    } else if constexpr (port::OneOf<T, wire::AtomicConfirm, wire::AtomicConfirmed>) {
+      learner.on_message(from, std::move(message), step);
+    } else if constexpr (port::OneOf<T, wire::AtomicPrepare, wire::AtomicAccept>) {
+      acceptor.on_request(from, std::move(message), step);
+    } else if constexpr (std::same_as<T, OwnPromise>) {
+      proposer.on_promise(from, message.promise, std::move(message.row), step);
+    } else if constexpr (std::same_as<T, wire::AtomicPromise>) {
+      proposer.on_promise(from, message, causal::decode_filled_object(message.object), step);
+    } else if constexpr (std::same_as<T, wire::AtomicAccepted>) {
+      proposer.on_message(from, message, step);
+    } else if constexpr (std::same_as<T, wire::AtomicChanged>) {
+      watches.on_message(message, step);
+    } else if constexpr (std::same_as<T, wire::AtomicReceipts>) {
+      retired.accept(message.receipts, step);
+    } else {
+      sync.on_message(from, message, step);
+    }
   }
 
   NodeId self;
   std::uint64_t last_request;
-  std::deque<wire::Message> loopback;
+  std::vector<OwnReply> own_replies;
+  std::vector<OwnReply> delivered;  ///< apart from these, since a delivery may add replies
   std::optional<Instant> armed_for;
   std::uint64_t last_timer{};
   ClockGuard clock;
@@ -91,7 +102,9 @@ struct Service::Roles {
   RetiredReceipts retired;
   Sync sync;
   Acceptor acceptor{ceiling, retired, sync};
+  redis::ScriptBudget scripts;
   Proposer proposer;
+  Learner learner;
   Router router;
   Watches watches{router};
   Handover handover{proposer};
@@ -101,7 +114,7 @@ Service::Service(const storage::BootRecord& boot, const std::set<PartitionId>& r
     : roles_(std::make_unique<Roles>(boot, recovering, now)) {}
 Service::~Service() = default;
 
-void Service::on_client(port::ClientToken client, port::AtomicRequest request, const port::View& view,
+void Service::on_client(port::ClientToken client, port::AtomicRequest&& request, const port::View& view,
                         port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
     if (request.watched_version) return roles_->watches.on_client(client, std::move(request), step);
@@ -110,14 +123,36 @@ void Service::on_client(port::ClientToken client, port::AtomicRequest request, c
   });
 }
 
-void Service::on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out) {
+template <Message T>
+void Service::on_message(NodeId from, T&& message, const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) { roles_->deliver(from, message, step); });
 }
+template void Service::on_message(NodeId, wire::AtomicForward&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicOutcome&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicPrepare&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicPromise&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicAccept&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicAccepted&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicSync&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicSyncReply&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicChanged&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicReceipts&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicConfirm&&, const port::View&, port::Outbox&);
+template void Service::on_message(NodeId, wire::AtomicConfirmed&&, const port::View&, port::Outbox&);
 
-void Service::on_storage(std::uint64_t number, Result<storage::Answer> answer, const port::View& view,
+void Service::on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out) {
+  std::visit(
+      [&]<class T>(T& one) {
+        if constexpr (Message<T>) on_message(from, std::move(one), view, out);
+      },
+      message);
+}
+
+void Service::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const port::View& view,
                          port::Outbox& out) {
   const wire::RequestId request{number};
   roles_->run(view, out, [&](Step& step) {
+    if (roles_->learner.on_storage(request, answer, step)) return;
     if (roles_->ceiling.on_storage(request, answer.has_value())) return roles_->acceptor.on_ceiling(answer, step);
     roles_->sync.on_storage(request, answer, step);
     // The acceptor records its vote for an own proposal before the proposer counts it.
@@ -131,6 +166,7 @@ void Service::on_timer(std::uint64_t number, const port::View& view, port::Outbo
   roles_->armed_for.reset();
   roles_->run(view, out, [&](Step& step) {
     if (roles_->sync.starting()) roles_->sync.poll(step);
+    roles_->learner.poll(step);
     roles_->proposer.poll(step);
   });
   roles_->run(view, out, [&](Step& step) { roles_->router.poll(step); });
@@ -160,6 +196,7 @@ void Service::on_connected(NodeId peer, const port::View& view, port::Outbox& ou
 
 void Service::on_peer_lost(NodeId peer, const port::View& view, port::Outbox& out) {
   roles_->run(view, out, [&](Step& step) {
+    roles_->learner.on_peer_lost(peer, step);
     roles_->proposer.on_peer_lost(peer, step);
     roles_->router.on_peer_lost(peer, step);
     roles_->watches.read_again(peer, step);
@@ -191,8 +228,8 @@ void Service::sweep(const ring::Key& key, const port::View& view, port::Outbox& 
     // The watches of a collection learn of an expiry only from a write, which must not wait for all replicas.
     const bool by_majority = key.kind == ring::KeyKind::atomic_item && !sweeper.can_sweep(partition);
     if (!by_majority && (view.ring.moving(partition) || !roles_->clock.is_steady())) return;
-    roles_->proposer.submit(step.self, {{}, step.version_of(key), key.bytes, {}, sweep_timeout},
-                            by_majority ? Purpose::expiry : Purpose::sweep, step);
+    const Purpose purpose = by_majority ? Purpose::expiry : Purpose::sweep;
+    roles_->proposer.submit(key, {step.self, {}, {}, purpose, view.now, view.now + sweep_timeout}, step);
   });
 }
 
@@ -227,6 +264,8 @@ std::size_t Service::heard() const { return roles_->sync.heard(); }
 bool Service::take_rollback() { return roles_->sync.take_rollback(); }
 const CompressionTotals& Service::written() const { return roles_->proposer.written(); }
 std::size_t Service::in_flight() const { return roles_->router.in_flight(); }
-bool Service::idle() const { return in_flight() == 0 && roles_->proposer.idle() && roles_->acceptor.idle(); }
+bool Service::idle() const {
+  return in_flight() == 0 && roles_->learner.idle() && roles_->proposer.idle() && roles_->acceptor.idle();
+}
 
 }  // namespace starling::atomic

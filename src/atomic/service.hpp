@@ -19,7 +19,7 @@ class Sweeper;
 template <class T>
 concept Message = port::OneOf<T, wire::AtomicForward, wire::AtomicOutcome, wire::AtomicPrepare, wire::AtomicPromise,
                               wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicSync, wire::AtomicSyncReply,
-                              wire::AtomicChanged, wire::AtomicReceipts>;
+                              wire::AtomicChanged, wire::AtomicReceipts, wire::AtomicConfirm, wire::AtomicConfirmed>;
 
 /// Serves atomic keys by per-key Paxos (docs/internals/atomic.md): hands each event of the node to the role that it
 /// concerns.
@@ -30,9 +30,12 @@ class Service {
   ~Service();
 
   /// The request's timeout must be set.
-  void on_client(port::ClientToken client, port::AtomicRequest request, const port::View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::AtomicRequest&& request, const port::View& view, port::Outbox& out);
+  template <Message T>
+  void on_message(NodeId from, T&& message, const port::View& view, port::Outbox& out);
+  /// Ignores the messages of other modules.
   void on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out);
-  void on_storage(std::uint64_t number, Result<storage::Answer> answer, const port::View& view, port::Outbox& out);
+  void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const port::View& view, port::Outbox& out);
   void on_timer(std::uint64_t number, const port::View& view, port::Outbox& out);
   /// Reports that the node has confirmed its actors. It does not vote before.
   void on_ready(const port::View& view, port::Outbox& out);

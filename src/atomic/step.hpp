@@ -1,9 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "base/ensure.hpp"
 #include "port/outbox.hpp"
@@ -13,12 +14,20 @@ namespace starling::atomic {
 
 inline constexpr Duration timeout_max = 60s;  ///< of an operation, and of a watch
 
-/// The surroundings of one reaction. The roles of a node talk to each other by message, as they do to other nodes.
+/// A promise of this node's acceptor, whose row is not encoded.
+struct OwnPromise {
+  wire::AtomicPromise promise;
+  causal::Object row{};
+};
+using OwnReply = std::variant<wire::AtomicOutcome, OwnPromise, wire::AtomicChanged>;
+
+/// The surroundings of one reaction. Within a node, the router calls the learner and the proposer, and the proposer
+/// calls the acceptor. Their replies wait until the reaction has ended, so none finds a role in the middle of a change.
 struct Step {
   const port::View& view;
   NodeId self;
   std::uint64_t& last_request;
-  std::deque<wire::Message>& loopback;
+  std::vector<OwnReply>& own_replies;
   port::Outbox& out;
 
   wire::RequestId next_request() { return {++last_request}; }
@@ -26,14 +35,21 @@ struct Step {
   PartitionId partition_of(const ring::Key& key) const { return view.ring.partition_of(key.token); }
   bool reachable(NodeId node) const { return node == self || view.peers.reachable(node); }
 
-  void send(NodeId to, wire::Message message) {
-    if (to == self)
-      loopback.push_back(std::move(message));
-    else
-      out.send(to, std::move(message));
+  template <class Message>
+  void send(NodeId peer, Message&& message) {
+    out.send(peer, std::forward<Message>(message));
   }
-  void store(wire::RequestId request, storage::Command command) {
-    out.store({port::Room::atomic, request.value}, std::move(command));
+  /// Sends a reply to a peer, or to this node.
+  template <class Reply>
+  void reply(NodeId to, Reply&& message) {
+    if (to == self)
+      own_replies.emplace_back(std::forward<Reply>(message));
+    else
+      send(to, std::forward<Reply>(message));
+  }
+  template <class Command>
+  void store(wire::RequestId request, Command&& command) {
+    out.store({port::Room::atomic, request.value}, std::forward<Command>(command));
   }
 
   /// Decodes the key of a request. Fails unless this node is one of its replicas, in the sender's version of the ring.
@@ -45,6 +61,11 @@ struct Step {
     return key;
   }
 };
+
+/// Returns the size of a request, for a Budget.
+inline std::size_t bytes_of(const ring::Key& key, const wire::AtomicOperation& operation) {
+  return key.bytes.size() + operation.value.size() + operation.receipts.size();
+}
 
 /// Bounds the requests that one role holds.
 class Budget {

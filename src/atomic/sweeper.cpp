@@ -39,7 +39,9 @@ std::optional<causal::Sibling> Sweeper::successor(const ring::Key& key, Register
 
   Batch no_jobs;
   redis::ScriptBudget scripts;
-  run_batch(state, ballot, no_jobs, {key, Promises(), view, scripts}, clock_.is_steady());
+  const Promises no_promises;
+  BatchContext context{key, no_promises, view, scripts};
+  run_batch(state, ballot, no_jobs, context, clock_.is_steady());
   if (state.value) return std::nullopt;
   if (was_absent && is_current && may_be_swept(state, view.time))
     return causal::Sibling{.tombstone = true, .hlc = round, .request = round};

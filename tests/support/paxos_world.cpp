@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "causal/codec.hpp"
+#include "redis/program.hpp"
 #include "ring/change.hpp"
 #include "storage/boot.hpp"
 
@@ -12,6 +13,13 @@ namespace {
 constexpr NodeId forwarder{99};
 constexpr Duration request_timeout = 5s;
 }  // namespace
+
+wire::AtomicOperation query(const std::vector<BytesView>& words) {
+  Bytes unit;
+  redis::append_command(unit, words);
+  return {.kind = Kind::query,
+          .value = redis::encode_program(redis::resp::Version::resp2, std::array{BytesView(unit)})};
+}
 
 PaxosWorld::PaxosWorld() {
   set_replicas({a, b, c});
@@ -66,11 +74,17 @@ void PaxosWorld::set_replicas(const ring::PreferenceList& present, const ring::P
 }
 
 const Outcome& PaxosWorld::ask(NodeId node, wire::AtomicOperation operation, std::optional<std::uint64_t> watched) {
+  return submit(node, {key, std::move(operation), request_timeout, watched});
+}
+
+const Outcome& PaxosWorld::ask_again(NodeId node, wire::AtomicOperation operation, const wire::AtomicResult& earlier) {
+  return submit(node, {key, std::move(operation), request_timeout, {}, {earlier.digest, earlier.expires}});
+}
+
+const Outcome& PaxosWorld::submit(NodeId node, port::AtomicRequest request) {
   const port::ClientToken client{outcomes_.size()};
   outcomes_.emplace_back(fail(ErrorCode::connection_lost, "unanswered"));
-  act(node, [&](Service& service, auto& view, auto& out) {
-    service.on_client(client, {key, std::move(operation), request_timeout, watched}, view, out);
-  });
+  act(node, [&](Service& service, auto& view, auto& out) { service.on_client(client, std::move(request), view, out); });
   settle();
   return outcomes_.back();
 }
@@ -78,7 +92,7 @@ const Outcome& PaxosWorld::ask(NodeId node, wire::AtomicOperation operation, std
 const Outcome& PaxosWorld::propose(NodeId node, NodeId peer, wire::AtomicOperation operation) {
   host(node).reaches = {peer};
   const wire::AtomicForward forward{
-      {outcomes_.size()}, ring_->version({}), key.bytes, std::move(operation), request_timeout};
+      {outcomes_.size()}, ring_of(node).version({}), key.bytes, std::move(operation), request_timeout};
   outcomes_.emplace_back(fail(ErrorCode::connection_lost, "unanswered"));
   effects_.emplace_back(forwarder, port::SendMessage{node, forward});
   settle();
@@ -150,7 +164,7 @@ causal::Object PaxosWorld::row(NodeId node) {
 
 void PaxosWorld::release() {
   delayed_ = nullptr;
-  for (Host& one : hosts_) one.disk_stalled = false;
+  for (Host& one : hosts_) one.disk_stalled = one.reads_stalled = false;
   run_for(100ms);
 }
 
@@ -181,7 +195,7 @@ void PaxosWorld::act(NodeId node, const std::function<void(Service&, const port:
   Host& one = host(node);
   if (!one.service) return;
   port::Outbox out;
-  action(*one.service, {.ring = *ring_, .peers = one, .now = now_, .time = time, .admitted = one.admitted}, out);
+  action(*one.service, {.ring = ring_of(node), .peers = one, .now = now_, .time = time, .admitted = one.admitted}, out);
   if (one.service->take_rollback()) one.recovering.insert(PartitionId{});
   for (port::Effect& effect : out.effects()) effects_.emplace_back(node, std::move(effect));
 }
@@ -190,7 +204,7 @@ bool PaxosWorld::is_delayed(NodeId node, const port::Effect& effect) {
   if (const auto* send = std::get_if<port::SendMessage>(&effect)) return delayed_ && delayed_(node, send->message);
   if (const auto* timer = std::get_if<port::ArmTimer>(&effect)) return now_ < timer->at;
   const auto* store = std::get_if<port::Store>(&effect);
-  return store != nullptr && host(node).disk_stalled && !storage::is_read(store->command);
+  return store != nullptr && (storage::is_read(store->command) ? host(node).reads_stalled : host(node).disk_stalled);
 }
 
 void PaxosWorld::settle() {
@@ -206,6 +220,7 @@ void PaxosWorld::settle() {
 void PaxosWorld::carry_out(NodeId node, port::Effect& effect) {
   if (auto* send = std::get_if<port::SendMessage>(&effect)) {
     ++messages;
+    prepares += std::holds_alternative<wire::AtomicPrepare>(send->message) ? 1 : 0;
     if (send->to == forwarder) {
       const auto& outcome = std::get<wire::AtomicOutcome>(send->message);
       outcomes_[outcome.request.value] = outcome.error ? std::unexpected(*outcome.error) : Outcome(outcome.result);
@@ -229,6 +244,7 @@ void PaxosWorld::carry_out(NodeId node, port::Effect& effect) {
 }
 
 Result<storage::Answer> PaxosWorld::execute(NodeId node, storage::Command command) {
+  reads += storage::is_any_of<storage::Get>(command) ? 1 : 0;
   writes += storage::is_any_of<storage::Put, storage::Merge>(command) ? 1 : 0;
   return host(node).shard->run({&command, 1}).front();
 }

@@ -40,15 +40,21 @@ inline wire::AtomicOperation release_of(Bytes owner) {
   return {.kind = Kind::remove, .value = std::move(owner), .if_value = true};
 }
 inline wire::AtomicOperation removal() { return {.kind = Kind::remove}; }
+/// Returns a Redis command that only reads.
+wire::AtomicOperation query(const std::vector<BytesView>& words);
 
 /// Four services on real shards, with one partition on a, b and c. The test decides which messages arrive.
 class PaxosWorld {
  public:
   struct Host : port::Peers {
     bool reachable(NodeId node) const override { return reaches.contains(node); }
+    wire::Version speaks(NodeId) const override { return peers_speak; }
+    wire::Version peers_speak{wire::newest_version};
+    std::optional<ring::Ring> old_ring;  ///< see keep_ring()
     std::set<NodeId> reaches;
     std::set<PartitionId> recovering;
     bool disk_stalled{};  ///< reads still pass
+    bool reads_stalled{};
     bool admitted{true};
     storage::MemoryEngine disk;
     std::optional<storage::Shard> shard;
@@ -68,9 +74,13 @@ class PaxosWorld {
   void set_upgraded(bool finished);
   /// Gives all nodes the next ring, which admits a new incarnation of this one.
   void admit(NodeId node);
+  /// Has the node miss all later rings.
+  void keep_ring(NodeId node) { host(node).old_ring = ring_; }
 
   /// Sends a client's request. The outcome is `connection_lost` until it is answered.
   const Outcome& ask(NodeId node, wire::AtomicOperation operation = {}, std::optional<std::uint64_t> watched = {});
+  /// Repeats a query, as the second pass of a Redis pipeline does.
+  const Outcome& ask_again(NodeId node, wire::AtomicOperation operation, const wire::AtomicResult& earlier);
   const Outcome& watch(NodeId node, std::uint64_t version) { return ask(node, {}, version); }
   /// Makes `node` the proposer, reaching only `peer`.
   const Outcome& propose(NodeId node, NodeId peer, wire::AtomicOperation operation = {});
@@ -106,9 +116,13 @@ class PaxosWorld {
   ring::Policy policy{.upgrade = ring::Upgrade::to_0_5, .buckets = {{"sessions", {.ttl_ms = 700}}}};
   bool loses_batch_merges{};
   std::size_t messages{};
-  std::size_t writes{};  ///< of rows
+  std::size_t prepares{};  ///< among these
+  std::size_t reads{};     ///< of rows
+  std::size_t writes{};    ///< of rows
 
  private:
+  const ring::Ring& ring_of(NodeId node) { return host(node).old_ring ? *host(node).old_ring : *ring_; }
+  const Outcome& submit(NodeId node, port::AtomicRequest request);
   void act_on_batch(NodeId node, const std::function<void(expiry::Batch&, port::Step&)>& action);
   /// Returns false unless the effect belongs to a batch.
   bool carry_out_for_batch(NodeId node, port::Effect& effect);

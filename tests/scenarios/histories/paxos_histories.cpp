@@ -368,6 +368,74 @@ bool poller_beside_a_waiter(PaxosWorld& world) {
   return world.ask(c, create("poller")).value().value == "waiter";
 }
 
+bool is_stale(const Outcome& read) { return read && read->value != "new"; }
+
+/// a and b choose a new value. b's disk then loses it, and so agrees with c again.
+void lose_vote_of_b(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  const storage::MemoryEngine snapshot = world.host(b).disk;
+  world.propose(a, b, put("new"));
+  world.host(b).disk = snapshot;
+}
+
+template <NodeId reader, NodeId peer>
+bool read_after_a_rollback(PaxosWorld& world) {
+  lose_vote_of_b(world);
+  world.restart(b);
+  world.skip(1min);
+  return !is_stale(world.propose(reader, peer));
+}
+
+template <NodeId reader, NodeId peer>
+bool read_after_a_lost_vote(PaxosWorld& world) {
+  lose_vote_of_b(world);
+  world.set_replicas({reader, peer, a});  // a's record of the vote is void in the new version
+  world.restart(b);
+  return world.ask(reader).value().value == "new";
+}
+
+template <bool learns_ring>
+bool read_at_a_former_owner(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  world.keep_ring(a);
+  world.set_replicas({d, b, c});
+  world.propose(c, d, put("new"));
+  world.host(a).reads_stalled = true;
+  const Outcome& read = world.propose(a, b);
+  if (learns_ring) world.host(a).old_ring.reset();
+  world.release();
+  return !is_stale(read);
+}
+
+bool read_during_a_move(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  world.set_replicas({a, b, c}, {d, b, c});
+  for (const NodeId node : {a, b}) world.keep_ring(node);
+  world.set_replicas({d, b, c});
+  world.propose(c, d, put("new"));
+  return !is_stale(world.propose(a, b));
+}
+
+bool read_at_a_stale_replica(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  world.propose(a, b, put("new"));
+  return world.propose(c, b).value().value == "new";
+}
+
+bool query_repeated_after_a_write(PaxosWorld& world) {
+  world.ask(a, put("old"));
+  const auto first = world.ask(b, query({"get", "key"})).value();
+  world.propose(c, b, put("new"));
+  return world.ask_again(b, query({"get", "key"}), first).value().value.contains("new");
+}
+
+bool query_repeated_after_the_deadline(PaxosWorld& world) {
+  world.ask(a, {.kind = Kind::put, .ttl_ms = 10});
+  const auto first = world.ask(b, query({"get", "key"})).value();
+  world.set_time(world.now_ms() + 10);
+  return world.ask_again(b, query({"get", "key"}), first).value().value.contains("$-1");
+}
+
 template <bool (*is_linearizable)(PaxosWorld&)>
 constexpr sim::PlantedHistory history(Bug bug, std::string_view what) {
   return {bug, "linearizability", what, []() -> std::vector<sim::Violation> {
@@ -422,6 +490,20 @@ constexpr std::array histories{
     history<write_behind_the_watched_replica>(Bug::subscribed_at_one, "the first replica misses a watched write"),
     history<poller_beside_a_waiter>(Bug::queue_ignored, "a client polls for a lock that another waits for"),
     history<forgotten_retry>(Bug::forgotten_retry_applied, "a retry comes after its receipt has expired"),
+    history<read_after_a_rollback<b, c>>(Bug::learned_without_vote, "a replica reads after its rollback"),
+    history<read_after_a_rollback<c, b>>(Bug::confirmed_without_vote, "a replica confirms after its rollback"),
+    history<read_after_a_lost_vote<b, c>>(Bug::learned_after_crash, "a replica reads after a crash has cost its vote"),
+    history<read_after_a_lost_vote<c, b>>(Bug::confirmed_after_crash,
+                                          "a replica confirms after a crash has cost its vote"),
+    history<read_at_a_former_owner<true>>(Bug::learned_across_versions, "a former owner learns the ring during a read"),
+    history<read_at_a_former_owner<false>>(Bug::confirmed_across_versions, "a former owner reads by its old ring"),
+    history<read_during_a_move>(Bug::learned_from_minority, "two replicas have missed the end of a move"),
+    history<repaired_proposal>(Bug::learned_without_proof, "a reader holds an outbid proposal"),
+    history<repaired_proposal>(Bug::confirmed_without_proof, "a peer holds a copy of an outbid proposal"),
+    history<read_at_a_stale_replica>(Bug::confirmed_other_row, "a reader has missed a write"),
+    history<clocks_go_back>(Bug::learned_expiry, "the time goes back between two reads"),
+    history<query_repeated_after_a_write>(Bug::earlier_read_trusted, "a write between two queries misses the peer"),
+    history<query_repeated_after_the_deadline>(Bug::earlier_read_never_expires, "a value expires between two queries"),
 };
 
 }  // namespace
