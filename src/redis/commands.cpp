@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <unordered_map>
 
 #include <fmt/format.h>
 
@@ -67,9 +68,13 @@ std::span<const KeyCommand> key_commands() {
 }
 
 const KeyCommand* find_key_command(std::string_view name) {
-  const auto table = key_commands();
-  const auto found = std::ranges::lower_bound(table, name, {}, &KeyCommand::name);
-  return found != table.end() && found->name == name ? &*found : nullptr;
+  static const auto by_name = [] {
+    std::unordered_map<std::string_view, const KeyCommand*> index;
+    for (const KeyCommand& command : key_commands()) index.emplace(command.name, &command);
+    return index;
+  }();
+  const auto found = by_name.find(name);
+  return found != by_name.end() ? found->second : nullptr;
 }
 
 Result<std::size_t> counted_keys(std::span<const BytesView> words) {
