@@ -37,7 +37,7 @@ inline constexpr Method item_methods[]{
   {.name = "item.get", .since = "0.5.0", .permission = Permission::read, .effect = Effect::reads,
    .target = Target::replica, .help = "Read an item's values and context", .parameters = {&collection, &key},
    .options = {&bucket, &r, &timeout_ms, &trace, &for_write}, .result = "Read",
-   .routes = {{{"GET", "HEAD"}, "/v1/items/{key}", Format::value, &raw}}, .strict = true},
+   .routes = {{{"GET", "HEAD"}, "/v1/items/{key}", Format::value, &raw}}, .strict = true, .one_step = true},
   {.name = "item.delete", .since = "0.5.0", .permission = Permission::write, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Delete an item's values", .parameters = {&collection, &key},
    .options = {{&bucket, &context, &if_version}, write_options}, .result = "Written or AtomicWritten",

@@ -68,6 +68,7 @@ struct Method {
   bool rpc = true;               ///< callable by name over MessagePack-RPC
   bool manages_users{};          ///< needs a login over TLS, whatever the security mode
   bool polled{};                 ///< called all the time, so the audit log has only its changes and failures
+  bool one_step{};               ///< usually one core request, which needs no task (gateway/tasks/one_step.hpp)
 
   constexpr bool writes() const { return effect != Effect::reads; }
   constexpr bool accesses_data() const {
