@@ -23,7 +23,7 @@ class Channel : public Scheduler {
   Channel(Gateway& gateway, Caller caller, Receiver& receiver, const ChannelLimits& limits = {})
       : Scheduler(gateway, caller, receiver, limits) {}
 
-  /// Authorises an operation, admits it against the node's budget, and runs it as a task. The receiver gets the result.
+  /// Authorises an operation, admits it against the node's budget, and runs it. The receiver gets the result.
   void submit(Operation&& operation, std::uint64_t tag = 0);
 };
 

@@ -13,6 +13,7 @@ void Conversation::recheck() {
 }
 
 void Conversation::feed(BytesView bytes, std::vector<Asked>& asked) {
+  channel_.borrow(asked);
   if (!closing_) parse(bytes);
   channel_.poll(asked);
   if (awaits_login() && !closing_ && buffers().input > before_login_bytes_max) {

@@ -216,15 +216,10 @@ struct Start {
     send(checked, std::forward<Op>(action));
   }
 
-  /// Has the result's handles and upload tokens signed. `key` is the one that is read, or the start of all scanned.
-  void sign(BytesView key = {}) const {
-    task.call().secret = task.gateway().access.secret();
-    if (task.signs()) task.call().subject = key;
-  }
-  bool gets_handles() const { return options.large || task.guard().via() != Caller::Via::msgpack; }
+  void sign(BytesView key = {}) const { task.call().sign(task.gateway().access.secret(), key); }
 
   void operator()(op::Get& get) const {
-    if (gets_handles()) sign(get.key.bytes);
+    if (gets_handles(task.guard().via(), options)) sign(get.key.bytes);
     apply_options(get, options);
     if (task.admit(task.gateway().budget.known_size(get.key.token))) send(std::move(get));
   }
@@ -253,7 +248,7 @@ struct Start {
   }
 
   void operator()(op::Batch& batch) const {
-    if (gets_handles()) sign();
+    if (gets_handles(task.guard().via(), options)) sign();
     run_batch(task, std::move(batch));
   }
 

@@ -33,7 +33,8 @@ gateway_core_lib = static_library('gateway_core',
   'state/access.cpp', 'state/active_uploads.cpp', 'state/budget.cpp', 'state/user_limits.cpp',
   'guard/audit.cpp', 'guard/conceal.cpp', 'guard/guard.cpp',
   'tasks/atomic_items.cpp', 'tasks/batch.cpp', 'tasks/collection_names.cpp', 'tasks/delete_range.cpp',
-  'tasks/item_kind.cpp', 'tasks/other_kind.cpp', 'tasks/requests.cpp', 'tasks/scheduler.cpp', 'tasks/task.cpp',
+  'tasks/item_kind.cpp', 'tasks/one_step.cpp', 'tasks/other_kind.cpp', 'tasks/requests.cpp',
+  'tasks/scheduler.cpp', 'tasks/task.cpp',
   'large/chunk_write.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp', 'large/find_end.cpp',
   'large/sweep.cpp', 'large/upload.cpp',
   'compat/older_export.cpp', 'compat/older_program.cpp',
@@ -62,7 +63,8 @@ gateway = declare_dependency(link_with: [gateway_lib, gateway_core_lib], include
 
 gateway_redis_lib = static_library('gateway_redis',
   'redis/command_table.cpp', 'redis/connection.cpp', 'redis/info.cpp', 'redis/job.cpp', 'redis/listing.cpp', 'redis/multi.cpp', 'redis/parser.cpp',
-  'redis/pipeline.cpp', 'redis/rename.cpp', 'redis/scripts.cpp', 'redis/server.cpp', 'redis/session.cpp', 'redis/transaction.cpp',
+  'redis/pipeline.cpp', 'redis/rename.cpp', 'redis/scripts.cpp', 'redis/server.cpp', 'redis/session.cpp', 'redis/slots.cpp',
+  'redis/transaction.cpp',
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: gateway)
 gateway_redis = declare_dependency(link_with: gateway_redis_lib, dependencies: gateway)

@@ -138,7 +138,7 @@ Result<> Guard::login_verdict() {
                     : "this node needs a login: send a login file's token in hello, or a valid client certificate");
 }
 
-Result<> Guard::check_login(std::string_view method) {
+Result<> Guard::verify_login(std::string_view method) {
   if (auto current = check_list_age(); !current) return current;
   if (auto verdict = login_verdict(); !verdict) {
     if (lacks_tls() && token_ && account() != nullptr) audit(AuditEvent::Kind::token_exposed, {});

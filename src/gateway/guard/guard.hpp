@@ -23,10 +23,16 @@ class Guard {
 
   /// Fails with `unauthenticated` if the caller needs a valid login and has none. Fails with a retryable error if the
   /// list of users is too old, or the user has too many connections.
-  Result<> check_login(std::string_view method);
+  Result<> check_login(std::string_view method) {
+    if (secured() || claims_user()) return verify_login(method);
+    anonymous_ = true;
+    return {};
+  }
   /// Fails with `overloaded` if the user is at a limit. A protocol asks once per request for data, before the first of
   /// its operations, so that a refused request has no effect.
-  Result<> check_limits(std::string_view method) { return audited(share_.admit_request(), method); }
+  Result<> check_limits(std::string_view method) {
+    return share_.is_limited() ? audited(share_.admit_request(), method) : Result<>();
+  }
   Result<> check_bytes(std::size_t bytes) { return audited(share_.admit_bytes(bytes), {}); }
   /// Takes the token of a hello, and checks login and permission. Fails with `denied` for whatever no grant allows.
   /// Counts an allowed operation against the user's rate.
@@ -65,6 +71,8 @@ class Guard {
   };
 
   bool secured() const { return access_.mode() == SecurityMode::secured && via_ != Caller::Via::internal; }
+  bool claims_user() const { return token_ || !assumed_user_.empty() || !remote_.certified_user.empty(); }
+  Result<> verify_login(std::string_view method);
   /// Returns null for a caller without a valid login.
   const Account* account();
   void look_up();

@@ -53,18 +53,21 @@ Arguments::Arguments(BytesView params, const Method& method) : method_(method) {
     for (const Option* parameter : method.parameters) {
       const bool is_option =
           count == positional_count && reader.peek() == wire::Kind::map && method.options.contains(parameter);
-      is_option ? read_options(reader.skip()) : add(*parameter, reader.skip());
+      is_option ? read_options(reader) : add(*parameter, reader);
       if (is_option && !has(*parameter)) fail(ErrorCode::malformed, fmt::format("{} is missing", parameter->name));
     }
-    if (count > positional_count) read_options(reader.rest());
+    if (count > positional_count) read_options(reader);
     check_exclusions();
+    if (reader.ok()) size_ = params.size() - reader.rest().size();
   }
 }
 
-void Arguments::read_options(BytesView encoded) {
-  wire::Reader reader(encoded);
+void Arguments::read_options(wire::Reader& reader) {
   if (reader.nil()) return;
-  if (reader.peek() == wire::Kind::array && reader.array() == 0) return;
+  if (reader.peek() == wire::Kind::array) {
+    if (reader.array() == 0) return;
+    has_nested_ = true;  // only its first item is read
+  }
   const std::size_t count = reader.map();
   if (count > options_max) return fail(ErrorCode::invalid, fmt::format("at most {} options", options_max));
   const wire::Reader entries = reader;
@@ -74,7 +77,7 @@ void Arguments::read_options(BytesView encoded) {
     const Option* option = method_.find_option(name);
     if ((option == nullptr || has(*option)) && has_entry(entries, i, name))
       return fail(ErrorCode::malformed, fmt::format("the option {} is there twice", quoted(name)));
-    if (!reader.nil()) option != nullptr ? add(*option, reader.skip()) : check_unknown(name, reader.skip());
+    if (!reader.nil()) option != nullptr ? add(*option, reader) : check_unknown(name, skip(reader));
   }
   if (!reader.ok()) fail(ErrorCode::malformed, "the options must be a map");
 }
@@ -96,16 +99,17 @@ void Arguments::check_exclusions() {
   }
 }
 
-void Arguments::add(const Option& option, BytesView encoded) {
-  const Argument given = read(option, encoded);
-  if (!has(option) && given.option != nullptr)
+[[gnu::flatten]] void Arguments::add(const Option& option, wire::Reader& reader) {
+  const Argument given = read(option, reader);
+  if (!has(option) && given.option != nullptr) {
     given_.at(count_++) = given;
-  else if (find(option).number != given.number)
+    given_bits_ |= bit_of(option);
+  } else if (find(option).number != given.number) {
     fail(ErrorCode::invalid, fmt::format("{} is both a parameter and an option: send one of them", option.name));
+  }
 }
 
-Arguments::Argument Arguments::read(const Option& option, BytesView encoded) {
-  wire::Reader reader(encoded);
+Arguments::Argument Arguments::read(const Option& option, wire::Reader& reader) {
   switch (option.type) {
     case Type::flag:
       if (reader.peek() != wire::Kind::boolean)
@@ -114,20 +118,24 @@ Arguments::Argument Arguments::read(const Option& option, BytesView encoded) {
     case Type::number:
     case Type::duration:
     case Type::ttl:
-    case Type::checksum: return {&option, read_number(option, encoded, option.min, option.max)};
+    case Type::checksum: return {&option, read_number(option, reader, option.min, option.max)};
     case Type::integer:
-      if (reader.peek() == wire::Kind::negative) return {&option, wire::read_head(encoded).number};
-      return {&option, read_number(option, encoded, 0, INT64_MAX)};
+      if (reader.peek() == wire::Kind::negative) return {&option, wire::read_head(reader.skip()).number};
+      return {&option, read_number(option, reader, 0, INT64_MAX)};
     case Type::bytes:
-    case Type::opaque: return {&option, 0, read_bytes(encoded, option)};
-    case Type::choice:
-      if (const BytesView word = read_bytes(encoded, option); std::ranges::count(option.choices, word) == 0)
+    case Type::opaque: return {&option, 0, read_bytes(reader, option)};
+    case Type::choice: {
+      const BytesView word = read_bytes(reader, option);
+      if (std::ranges::count(option.choices, word) == 0)
         fail(ErrorCode::invalid,
              fmt::format("{} must be '{}', not {}", option.name, fmt::join(option.choices, "' or '"), quoted(word)));
-      return {&option, 0, reader.bytes()};
+      return {&option, 0, word};
+    }
     case Type::request_id: {
-      if (const BytesView text = wire::Reader(encoded).bytes(); reader.peek() == wire::Kind::bytes)
+      if (reader.peek() == wire::Kind::bytes) {
+        const BytesView text = reader.bytes();
         return {&option, request_of_words(text), text};
+      }
       const std::uint64_t id = reader.natural();
       if (!reader.ok()) fail(ErrorCode::malformed, "request_id must be an integer, str or bin");
       if (id == 0) fail(ErrorCode::invalid, "request_id must not be 0");
@@ -135,20 +143,24 @@ Arguments::Argument Arguments::read(const Option& option, BytesView encoded) {
     }
     case Type::level:
     case Type::level_or_flag:
-    case Type::level_or_default: return read_level(option, encoded);
+    case Type::level_or_default: return read_level(option, reader);
     case Type::list:
-    case Type::one_or_list: return {&option, 0, encoded};
+    case Type::one_or_list: return {&option, 0, skip(reader)};
     case Type::any: break;
   }
-  return {&option, 0, reader.bytes()};
+  return {&option, 0, wire::Reader(skip(reader)).bytes()};
 }
 
-Arguments::Argument Arguments::read_level(const Option& option, BytesView encoded) {
-  wire::Reader reader(encoded);
+BytesView Arguments::skip(wire::Reader& reader) {
+  has_nested_ |= reader.peek() == wire::Kind::array || reader.peek() == wire::Kind::map;
+  return reader.skip();
+}
+
+Arguments::Argument Arguments::read_level(const Option& option, wire::Reader& reader) {
   if (option.type == Type::level_or_flag && reader.peek() == wire::Kind::boolean)
     return {reader.boolean() ? &option : nullptr};
   // How many replicas there are, only the coordinator knows; it refuses what is above.
-  if (reader.peek() != wire::Kind::bytes) return {&option, read_number(option, encoded, 1, ring::replicas_max)};
+  if (reader.peek() != wire::Kind::bytes) return {&option, read_number(option, reader, 1, ring::replicas_max)};
   const BytesView word = reader.bytes();
   if (level_named(word) == QuorumLevel::Kind::standard && (option.type != Type::level_or_default || word != "default"))
     fail(ErrorCode::invalid,
@@ -156,11 +168,11 @@ Arguments::Argument Arguments::read_level(const Option& option, BytesView encode
   return {&option, 0, word};
 }
 
-std::uint64_t Arguments::read_number(const Option& option, BytesView encoded, std::uint64_t min, std::uint64_t max) {
-  wire::Reader reader(encoded);
-  const wire::Kind kind = reader.peek();
+std::uint64_t Arguments::read_number(const Option& option, wire::Reader& reader, std::uint64_t min, std::uint64_t max) {
+  const wire::Reader before = reader;
   const std::uint64_t value = reader.natural(max);
   if (reader.ok() && value >= min) return value;
+  const wire::Kind kind = before.peek();
   const bool is_parameter = method_.parameters.contains(&option);
   if (kind != wire::Kind::natural && (is_parameter || kind != wire::Kind::negative)) {
     const bool natural = is_parameter && option.type != Type::integer;
@@ -174,6 +186,10 @@ std::uint64_t Arguments::read_number(const Option& option, BytesView encoded, st
 
 BytesView Arguments::read_bytes(BytesView encoded, const Option& option) {
   wire::Reader reader(encoded);
+  return read_bytes(reader, option);
+}
+
+BytesView Arguments::read_bytes(wire::Reader& reader, const Option& option) {
   const BytesView found = reader.bytes();
   if (!reader.ok()) fail(ErrorCode::malformed, fmt::format("{} must be str or bin", noun_of(option)));
   if (found.size() <= option.max) return found;
@@ -198,7 +214,7 @@ void Arguments::fail(ErrorCode code, std::string message) {
   if (!error_) error_ = Error{code, std::move(message)};
 }
 
-const Arguments::Argument& Arguments::find(const Option& option) const {
+const Arguments::Argument& Arguments::search(const Option& option) const {
   return *std::ranges::find(given_.begin(), given_.begin() + count_, &option, &Argument::option);
 }
 

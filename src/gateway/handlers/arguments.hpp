@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "format/msgpack_reader.hpp"
 #include "gateway/operation/names.hpp"
 #include "gateway/operation/operation.hpp"
 
@@ -21,21 +22,29 @@ namespace starling::gateway {
 /// option is the same as none, an empty array the same as an empty map.
 class Arguments {
  public:
+  /// Reads the parameters in one pass. Further bytes may follow them.
   Arguments(BytesView params, const Method& method);
 
-  bool has(const Option& option) const { return find(option).option != nullptr; }
+  const Method& method() const { return method_; }
+  /// Returns the size of the parameters if all their bytes were checked: they are whole and valid, and no value was
+  /// skipped that has others inside. Returns 0 otherwise.
+  std::size_t checked_bytes() const { return error_ || has_nested_ ? 0 : size_; }
+
+  [[gnu::always_inline]] bool has(const Option& option) const { return find(option).option != nullptr; }
   // These return the default if the option was not given.
-  bool flag(const Option& option) const { return find(option).number != 0; }
-  std::uint64_t number(const Option& option) const { return optional<std::uint64_t>(option).value_or(option.fallback); }
-  BytesView bytes(const Option& option) const { return find(option).bytes; }
+  [[gnu::always_inline]] bool flag(const Option& option) const { return find(option).number != 0; }
+  [[gnu::always_inline]] std::uint64_t number(const Option& option) const {
+    return optional<std::uint64_t>(option).value_or(option.fallback);
+  }
+  [[gnu::always_inline]] BytesView bytes(const Option& option) const { return find(option).bytes; }
   QuorumLevel level(const Option& option) const;
   /// Returns a number, a flag or Bytes, or nothing if the option was not given.
   template <class T>
-  std::optional<T> optional(const Option& option) const {
+  [[gnu::always_inline]] std::optional<T> optional(const Option& option) const {
     const Argument& given = find(option);
     if (given.option == nullptr) return std::nullopt;
     if constexpr (std::same_as<T, Bytes>)
-      return Bytes(given.bytes);
+      return std::optional<Bytes>(std::in_place, given.bytes);
     else
       return static_cast<T>(given.number);
   }
@@ -55,7 +64,7 @@ class Arguments {
     fail(result.error().code, std::move(result.error().message));
     return {};
   }
-  void fail(ErrorCode code, std::string message);
+  [[gnu::cold, gnu::noinline]] void fail(ErrorCode code, std::string message);
   const std::optional<Error>& error() const { return error_; }
 
  private:
@@ -65,18 +74,31 @@ class Arguments {
     BytesView bytes{};  ///< of a str or bin; a list stays encoded
   };
 
-  const Argument& find(const Option& option) const;
-  void read_options(BytesView encoded);
+  /// Hashes an option to one bit. It is a constant wherever the option is, so an absent option costs a single test.
+  [[gnu::always_inline]] static std::uint64_t bit_of(const Option& option) {
+    return std::uint64_t{1} << (option.name.size() * 7 + static_cast<std::size_t>(option.name.front())) % 64;
+  }
+  [[gnu::always_inline]] const Argument& find(const Option& option) const {
+    static constexpr Argument absent{};
+    return (given_bits_ & bit_of(option)) == 0 ? absent : search(option);
+  }
+  const Argument& search(const Option& option) const;
+  void read_options(wire::Reader& reader);
   void check_unknown(BytesView name, BytesView encoded);
   void check_exclusions();
-  void add(const Option& option, BytesView encoded);
-  Argument read(const Option& option, BytesView encoded);
-  Argument read_level(const Option& option, BytesView encoded);
-  std::uint64_t read_number(const Option& option, BytesView encoded, std::uint64_t min, std::uint64_t max);
+  void add(const Option& option, wire::Reader& reader);
+  Argument read(const Option& option, wire::Reader& reader);
+  Argument read_level(const Option& option, wire::Reader& reader);
+  std::uint64_t read_number(const Option& option, wire::Reader& reader, std::uint64_t min, std::uint64_t max);
+  BytesView read_bytes(wire::Reader& reader, const Option& option);
+  BytesView skip(wire::Reader& reader);
 
   const Method& method_;
   std::array<Argument, protocol::parameters_max + protocol::options_max + 1> given_;  ///< an empty one follows the last
   std::size_t count_{};
+  std::uint64_t given_bits_{};
+  std::size_t size_{};
+  bool has_nested_{};
   std::optional<Error> error_;
 };
 

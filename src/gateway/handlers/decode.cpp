@@ -6,7 +6,7 @@ namespace starling::gateway {
 
 namespace {
 
-Options decode_options(const Arguments& arguments) {
+[[gnu::flatten]] Options decode_options(const Arguments& arguments) {
   const bool for_write = arguments.has(protocol::for_write);
   return {.r = arguments.level(protocol::r),
           .w = arguments.level(protocol::w),
@@ -26,26 +26,34 @@ Options decode_options(const Arguments& arguments) {
           .knows_types = arguments.flag(protocol::knows_types)};
 }
 
+[[gnu::noinline]] auto handlers_by_row() {
+  std::array<const Handler*, protocol::methods.size()> all{};
+  for (HandlerFamily* family : {plain_handlers, atomic_handlers, item_handlers, large_handlers, backup_handlers,
+                                node_handlers, change_handlers, user_handlers, bucket_handlers})
+    for (const Handler& handler : family()) all.at(protocol::index_of(handler.method)) = &handler;
+  ensure(std::ranges::count(all, nullptr) == 0, "every method has a handler");
+  return all;
+}
+
 }  // namespace
 
 const Handler& handler_of(const Method& method) {
-  static const auto by_row = [] {
-    std::array<const Handler*, protocol::methods.size()> all{};
-    for (HandlerFamily* family : {plain_handlers, atomic_handlers, item_handlers, large_handlers, backup_handlers,
-                                  node_handlers, change_handlers, user_handlers, bucket_handlers})
-      for (const Handler& handler : family()) all.at(protocol::index_of(handler.method)) = &handler;
-    ensure(std::ranges::count(all, nullptr) == 0, "every method has a handler");
-    return all;
-  }();
+  static const auto by_row = handlers_by_row();
   return *by_row[protocol::index_of(method)];
+}
+
+Operation decode(Arguments& arguments) {
+  const Method& method = arguments.method();
+  // Members are initialised in order, so the handler can adjust the options and yet build the action in its place.
+  Operation operation{&method, decode_options(arguments), handler_of(method).decode(arguments, operation.options)};
+  return operation;
 }
 
 Result<Operation> decode(const Method& method, BytesView params) {
   Arguments arguments(params, method);
-  Operation operation{&method, decode_options(arguments)};
-  if (!arguments.error()) operation.action = handler_of(method).decode(arguments, operation.options);
-  if (arguments.error()) return std::unexpected(*arguments.error());
-  return operation;
+  if (!arguments.error())
+    if (Operation operation = decode(arguments); !arguments.error()) return operation;
+  return std::unexpected(*arguments.error());
 }
 
 }  // namespace starling::gateway

@@ -106,8 +106,14 @@ void Session::append_input(BytesView bytes) {
 std::size_t Session::handle_all(BytesView input) {
   std::size_t at = 0;
   held_ = false;
+  now_ = channel_.gateway().now();
   while (can_advance()) {
     const BytesView rest = input.substr(at);
+    if (rest.empty()) return at;
+    if (const std::size_t size = handle_unscanned(rest); size > 0) {
+      at += size;
+      continue;
+    }
     const auto end = scan_.advance(rest);
     if (!end) close_with(msgid_of(rest), end.error());
     if (!end || !*end) return at;
@@ -116,7 +122,7 @@ std::size_t Session::handle_all(BytesView input) {
     at += **end;
   }
   held_ = true;
-  clock_.on_paused(channel_.gateway().now());
+  clock_.on_paused(now_);
   return at;
 }
 
@@ -143,6 +149,24 @@ bool Session::recognise_client() {
   return false;
 }
 
+/// Serves a request whose decoding also shows that it is whole and within the limits, and returns its size. Returns 0,
+/// without any effect, for all other input. That is scanned first, and the scan resumes as further bytes arrive.
+std::size_t Session::handle_unscanned(BytesView input) {
+  if (scan_.declared_bytes() > 0 || awaits_login() || guard().lacks_tls()) return 0;
+  input = input.substr(0, request_bytes_max);
+  wire::Reader reader(input);
+  if (reader.array() != 4 || reader.natural() != request_type) return 0;
+  const std::uint64_t msgid = reader.natural(integer_max);
+  const Method* method = protocol::find_method(reader.bytes());
+  if (method == nullptr || !method->one_step) return 0;
+  Arguments arguments(reader.rest(), *method);
+  const std::size_t params_bytes = arguments.checked_bytes();
+  if (params_bytes == 0) return 0;
+  const auto admitted = admit(method, method->name);
+  admitted ? serve(msgid, arguments) : respond(msgid, admitted.error());
+  return input.size() - reader.rest().size() + params_bytes;
+}
+
 void Session::handle(BytesView message) {
   wire::Reader reader(message);
   const std::size_t items = reader.array();
@@ -151,9 +175,16 @@ void Session::handle(BytesView message) {
   const std::uint64_t msgid = reader.natural(integer_max);
   if (!reader.ok() || items != 4 || type != request_type)
     return close_with(msgid, {ErrorCode::malformed, "a request is [0, msgid, method, params]"});
-  const BytesView method = reader.bytes();
+  const BytesView name = reader.bytes();
   if (!reader.ok()) return respond(msgid, {ErrorCode::malformed, "the method must be a str"});
-  serve(msgid, method, reader.rest());
+  const Method* method = protocol::find_method(name);
+  if (guard().lacks_tls() && method != nullptr && method->has(protocol::token))
+    if (const auto hello = decode(*method, reader.rest()))
+      channel_.guard().present(std::get<op::Hello>(hello->action).login);  // to audit it
+  if (const auto admitted = admit(method, name); !admitted)
+    return guard().lacks_tls() ? close_with(msgid, admitted.error()) : respond(msgid, admitted.error());
+  Arguments arguments(reader.rest(), *method);
+  arguments.error() ? respond(msgid, *arguments.error()) : serve(msgid, arguments);
 }
 
 /// A request that is sent as a notification wants no answer, so it gets no effect either.
@@ -161,42 +192,42 @@ void Session::on_notification(BytesView method_and_params) {
   wire::Reader reader(method_and_params);
   const bool is_clock = reader.bytes() == "clock" && reader.array() == 1;
   const std::chrono::milliseconds reading(reader.natural(ring::ttl_ms_max));
-  if (is_clock && reader.ok()) clock_.on_reading(reading, channel_.gateway().now());
+  if (is_clock && reader.ok()) clock_.on_reading(reading, now_);
 }
 
-void Session::serve(std::uint64_t msgid, BytesView name, BytesView params) {
-  const Method* method = protocol::find_method(name);
+/// Checks the login, the method and the user's limits. These errors come before any about the parameters.
+Result<> Session::admit(const Method* method, BytesView name) {
   Guard& guard = channel_.guard();
-  if (guard.lacks_tls() && method != nullptr && method->has(protocol::token))
-    if (const auto hello = decode(*method, params))
-      guard.present(std::get<op::Hello>(hello->action).login);  // to audit it
-  if (method == nullptr || !method->has(protocol::token) || guard.lacks_tls())
-    if (const auto verdict = guard.check_login(method != nullptr ? method->name : std::string_view()); !verdict)
-      return guard.lacks_tls() ? close_with(msgid, verdict.error()) : respond(msgid, verdict.error());
+  const bool logs_in = method != nullptr && !method->accesses_data() && method->has(protocol::token);
+  if (!logs_in || guard.lacks_tls())
+    if (auto verdict = guard.check_login(method != nullptr ? method->name : std::string_view()); !verdict)
+      return verdict;
   if (method == nullptr || !method->rpc)
-    return respond(msgid, {ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name))});
-  if (method->accesses_data())
-    if (const auto admitted = guard.check_limits(method->name); !admitted) return respond(msgid, admitted.error());
-  auto operation = decode(*method, params);
-  if (!operation) return respond(msgid, operation.error());
-  const Instant now = channel_.gateway().now();
+    return fail(ErrorCode::unsupported, fmt::format("there is no method {}", gateway::quoted(name)));
+  return method->accesses_data() ? guard.check_limits(method->name) : Result<>();
+}
+
+void Session::serve(std::uint64_t msgid, Arguments& arguments) {
+  Operation operation = decode(arguments);
+  if (arguments.error()) return respond(msgid, *arguments.error());
+  const Method* method = operation.method;
   if (method->writes()) {
-    const Duration delay = clock_.delay(now);
+    const Duration delay = clock_.delay(now_);
     if (delay > ClientClock::delay_max)  // or the client's clock has paused, which a new connection corrects
       return close_with(msgid, {ErrorCode::in_doubt, "the write arrived too late to rule out that it was retried"});
-    operation->options.delay_ms = delay / 1ms;
+    operation.options.delay_ms = delay / 1ms;
   }
-  if (const Duration waited = clock_.on_request(method->writes(), now); method->accesses_data())
-    if (const auto in_time = deduct(waited, operation->options.timeout); !in_time)
+  if (const Duration waited = clock_.on_request(method->writes(), now_); method->accesses_data())
+    if (const auto in_time = deduct(waited, operation.options.timeout); !in_time)
       return respond(msgid, in_time.error());
-  older_export_.on_request(*operation);
-  errors_ = operation->options.errors.value_or(errors_);
-  knows_types_ |= operation->options.knows_types;
-  operation->options.knows_types = knows_types_;
+  older_export_.on_request(operation);
+  errors_ = operation.options.errors.value_or(errors_);
+  knows_types_ |= operation.options.knows_types;
+  operation.options.knows_types = knows_types_;
   std::uint64_t tag = msgid;
-  if (const auto* batch = std::get_if<op::Batch>(&operation->action))
+  if (const auto* batch = std::get_if<op::Batch>(&operation.action))
     tag = batch_tag | batches_.insert({msgid, std::vector<Bytes>(batch->items.size())});
-  channel_.submit(*std::move(operation), tag);
+  channel_.submit(std::move(operation), tag);
 }
 
 // --- Answers back ---

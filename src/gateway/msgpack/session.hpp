@@ -11,6 +11,8 @@
 
 namespace starling::gateway {
 
+class Arguments;
+
 /// MessagePack-RPC (docs/reference/protocol.md) as a node speaks it over one connection.
 ///
 /// Every request gets exactly one response. Bytes that are no MessagePack-RPC get one last error,
@@ -38,9 +40,11 @@ class Session final : public Conversation {
 
   bool recognise_client();
   std::size_t handle_all(BytesView input);
+  std::size_t handle_unscanned(BytesView input);
   void handle(BytesView message);
   void on_notification(BytesView method_and_params);
-  void serve(std::uint64_t msgid, BytesView name, BytesView params);
+  Result<> admit(const Method* method, BytesView name);
+  void serve(std::uint64_t msgid, Arguments& arguments);
   void finish(Batch& batch);
   void respond(std::uint64_t msgid, const Error& error);
   void close_with(std::uint64_t msgid, const Error& error);
@@ -57,6 +61,7 @@ class Session final : public Conversation {
   std::size_t gathered_bytes_{};
   OlderExport older_export_;
   ClientClock clock_;
+  Instant now_;  ///< when handle_all() began
 };
 
 }  // namespace starling::gateway

@@ -225,6 +225,11 @@ struct Call {
   /// "atomic" or "plain" if the result, or the present part, found no key but one of that kind (other_kind.hpp).
   std::string_view other_kind{};
 
+  /// Has the result's handles and upload tokens signed. `key` is the one that is read, or the start of all scanned.
+  void sign(const std::optional<Secret>& with, BytesView key) {
+    secret = with;
+    if (secret) subject = key;
+  }
   /// Returns the signer for the values that were read, or for those of one scanned key.
   large::Signer signer(BytesView scanned = {}) const { return {secret, subject, scanned}; }
 };

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <unordered_map>
 #include <utility>
 
 #include <fmt/format.h>
@@ -65,6 +66,25 @@ std::vector<Command> all_commands() {
   return table;
 }
 
+/// Hashes and compares the names of commands.
+struct IgnoringCase {
+  static char lower(char letter) {
+    return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
+  }
+  std::size_t operator()(BytesView name) const {
+    std::size_t hash = 0;
+    for (const char letter : name) hash = hash * 31 + static_cast<std::size_t>(lower(letter));
+    return hash;
+  }
+  bool operator()(BytesView a, BytesView b) const { return std::ranges::equal(a, b, {}, lower, lower); }
+};
+
+[[gnu::noinline]] auto commands_by_name() {
+  std::unordered_map<BytesView, const Command*, IgnoringCase, IgnoringCase> by_name;
+  for (const Command& command : commands()) by_name.emplace(command.name, &command);
+  return by_name;
+}
+
 }  // namespace
 
 std::span<const Command> commands() {
@@ -73,9 +93,9 @@ std::span<const Command> commands() {
 }
 
 const Command* find_command(BytesView name) {
-  const Bytes lower = lowercase(name);
-  const auto found = std::ranges::lower_bound(commands(), BytesView(lower), {}, &Command::name);
-  return found == commands().end() || found->name != lower ? nullptr : &*found;
+  static const auto by_name = commands_by_name();
+  const auto found = by_name.find(name);
+  return found == by_name.end() ? nullptr : found->second;
 }
 
 Result<> check_usage(const Invocation& invocation) {

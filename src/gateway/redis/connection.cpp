@@ -12,6 +12,15 @@
 
 namespace starling::gateway::redis {
 
+const Bytes& bucket_of(int database) {
+  static const auto buckets = [] {
+    std::array<Bytes, databases> all;
+    for (int number = 0; number < databases; ++number) all.at(number) = format::redis_bucket(number);
+    return all;
+  }();
+  return buckets.at(database);
+}
+
 std::unexpected<Error> unknown_subcommand(const Words& words, std::string_view known) {
   return fail(ErrorCode::unsupported,
               fmt::format("unknown subcommand or wrong number of arguments for {}: Starling supports {}",

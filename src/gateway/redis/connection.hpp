@@ -16,7 +16,7 @@ inline constexpr int databases = format::redis_databases;
 /// Clients choose their commands by this version.
 inline constexpr std::string_view redis_version = "7.0.0";
 
-inline Bytes bucket_of(int database) { return format::redis_bucket(database); }
+const Bytes& bucket_of(int database);
 
 /// The state that a client sets on its connection.
 struct Connection {

@@ -86,7 +86,7 @@ Multi::OrReply<Transaction> Multi::take() {
   if (queue_->failed)
     return std::unexpected(resp::error("EXECABORT", "Transaction discarded because of previous errors."));
   if (watch.failed) return aborted("an earlier WATCH failed");
-  Transaction transaction(connection_, std::move(queue_->invocations), true);
+  Transaction transaction(connection_, std::move(queue_->invocations));
   if (transaction.is_over_budget()) return aborted("its scripts take too many steps together: split it");
   if (const auto& refused = transaction.refusal()) {
     connection_.server.inspect_reply("exec", *refused);

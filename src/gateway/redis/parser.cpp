@@ -15,7 +15,7 @@ namespace {
 constexpr BytesView blanks = " \t\r\v\f";
 constexpr std::size_t idle_buffer_bytes_max = std::size_t{8} * 1024;
 
-std::unexpected<Error> protocol_error(std::string_view fault) {
+[[gnu::cold, gnu::noinline]] std::unexpected<Error> protocol_error(std::string_view fault) {
   return fail(ErrorCode::malformed, fmt::format("Protocol error: {}", fault));
 }
 
@@ -66,7 +66,7 @@ bool is_http(BytesView line) {
   return start == "post " || start == "host:" || line.substr(line.rfind(' ') + 1).starts_with("HTTP/");
 }
 
-Result<> split_inline(BytesView line, Words& words) {
+[[gnu::noinline]] Result<> split_inline(BytesView line, Words& words) {
   if (is_http(line))
     return fail(ErrorCode::denied, "this is the Redis port of a Starling node: HTTP is served at listen.http");
   for (;;) {
@@ -93,7 +93,7 @@ void Parser::consume(std::size_t bytes) {
   if (input_.capacity() > idle_buffer_bytes_max) release(input_);
 }
 
-Result<Words> Parser::next() {
+[[gnu::flatten]] Result<Words> Parser::next() {
   while (words_.empty() || missing_words_ > 0) {
     const auto complete = bulk_bytes_ ? read_bulk() : read_line();
     if (!complete) return std::unexpected(complete.error());
@@ -134,6 +134,7 @@ Result<> Parser::interpret(BytesView line) {
     return command_too_large(
         fmt::format("invalid multibulk length: a command has at most {} words", command_words_max));
   missing_words_ = std::max<std::int64_t>(*count, 0);
+  words_.reserve(std::min(missing_words_, usual_words_max));
   return {};
 }
 

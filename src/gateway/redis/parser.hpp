@@ -17,8 +17,11 @@ using namespace starling::redis;
 inline constexpr std::size_t command_bytes_max = std::size_t{16} * 1024 * 1024;
 inline constexpr std::size_t command_words_max = 100'000;
 inline constexpr std::size_t line_bytes_max = std::size_t{64} * 1024;
+/// Most commands have no more words.
+inline constexpr std::size_t usual_words_max = 8;
 
-/// Splits a stream into commands: RESP arrays of bulk strings, or inline commands. Announced sizes allocate nothing.
+/// Splits a stream into commands: RESP arrays of bulk strings, or inline commands. Memory grows with the bytes that
+/// arrive, and not with the sizes that they announce.
 class Parser {
  public:
   void append(BytesView bytes);
@@ -32,7 +35,7 @@ class Parser {
   std::size_t held_bytes() const { return rest().size() + word_bytes_ + words_.size() * sizeof(Bytes); }
 
  private:
-  BytesView rest() const { return BytesView(input_).substr(consumed_); }
+  BytesView rest() const { return {input_.data() + consumed_, input_.size() - consumed_}; }
   void consume(std::size_t bytes);
   /// Both return whether the input was complete.
   Result<bool> read_line();

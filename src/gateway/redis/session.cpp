@@ -1,8 +1,8 @@
 #include "gateway/redis/session.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 
@@ -49,6 +49,7 @@ class Session final : public Conversation {
   Buffers buffers() const override;
 
   void collect_replies();
+  void drain_pipeline();
   void finish_job(BytesView reply);
   bool can_read() const;
   /// Both return whether the next command can follow.
@@ -58,11 +59,11 @@ class Session final : public Conversation {
   bool lacks_script(const Invocation& invocation) const;
   Result<> admit(const Invocation& invocation);
   void reject(const Command* command, const Error& error);
-  void dispatch(Invocation invocation);
-  void dispatch_in_multi(Invocation invocation);
+  void dispatch(Invocation&& invocation);
+  void dispatch_in_multi(Invocation&& invocation);
   void start_job(const Invocation& invocation);
-  void start_single(Invocation invocation);
-  void watch(Invocation invocation);
+  void start_single(Invocation&& invocation);
+  void watch(Invocation&& invocation);
   void exec();
   void end_multi(BytesView reply);
   void send(BytesView reply);
@@ -99,8 +100,14 @@ void Session::parse(BytesView bytes) {
 }
 
 void Session::collect_replies() {
-  while (auto reply = pipeline_.take_reply()) write(*std::move(reply));
+  drain_pipeline();
   if (const auto reply = job_ ? job_->run() : std::nullopt) finish_job(*reply);
+}
+
+void Session::drain_pipeline() {
+  const std::size_t before = output_.size();
+  pipeline_.take_replies(output_);
+  server_.counters.output_bytes += output_.size() - before;
 }
 
 void Session::finish_job(BytesView reply) {
@@ -119,7 +126,7 @@ bool Session::read_command() {
   auto words = parser_.next();
   if (words && !words->empty()) {
     ++server_.counters.commands;
-    next_ = {find_command(words->front()), *std::move(words)};
+    next_.emplace(find_command(words->front()), *std::move(words));
     return true;
   }
   if (!words) {
@@ -141,17 +148,17 @@ bool Session::run_command() {
     job_writes_ = next_->command->needs == Permission::write;
     return true;
   }
-  Invocation invocation = *std::exchange(next_, std::nullopt);
-  if (!admitted) {
-    server_.inspect_reply(invocation.words[0], resp::error(admitted.error()));
-    reject(invocation.command, admitted.error());
-    return true;
+  auto& [command, words, reply] = *next_;
+  if (admitted) {
+    std::ranges::copy(command->name, words[0].begin());  // they differ only in case
+    if (command->kind == Kind::eval) remember_script(connection_, words[1]);
+    if (command->kind == Kind::evalsha && reply.empty()) words[1] = *server_.scripts.find(lowercase(words[1]));
+    multi_.is_open() ? dispatch_in_multi(*std::move(next_)) : dispatch(*std::move(next_));
+  } else {
+    server_.inspect_reply(words[0], resp::error(admitted.error()));
+    reject(command, admitted.error());
   }
-  auto& [command, words, reply] = invocation;
-  words[0] = command->name;
-  if (command->kind == Kind::eval) remember_script(connection_, words[1]);
-  if (command->kind == Kind::evalsha && reply.empty()) words[1] = *server_.scripts.find(lowercase(words[1]));
-  multi_.is_open() ? dispatch_in_multi(std::move(invocation)) : dispatch(std::move(invocation));
+  next_.reset();
   return true;
 }
 
@@ -233,7 +240,7 @@ void Session::reject(const Command* command, const Error& error) {
   send(resp::error(error));
 }
 
-void Session::dispatch(Invocation invocation) {
+void Session::dispatch(Invocation&& invocation) {
   switch (invocation.command->kind) {
     case Kind::key:
     case Kind::eval:
@@ -251,7 +258,7 @@ void Session::dispatch(Invocation invocation) {
   }
 }
 
-void Session::dispatch_in_multi(Invocation invocation) {
+void Session::dispatch_in_multi(Invocation&& invocation) {
   switch (invocation.command->kind) {
     case Kind::key:
     case Kind::eval:
@@ -282,15 +289,11 @@ void Session::start_job(const Invocation& invocation) {
   job_ = *std::move(job);
 }
 
-void Session::start_single(Invocation invocation) {
-  std::vector<Invocation> one;
-  one.push_back(std::move(invocation));
-  pipeline_.push({connection_, std::move(one), false}, parser_.empty());
-}
+void Session::start_single(Invocation&& invocation) { pipeline_.push(std::move(invocation), parser_.empty()); }
 
 // --- Transactions ---
 
-void Session::watch(Invocation invocation) {
+void Session::watch(Invocation&& invocation) {
   const auto added = multi_.add_watch(Operands(invocation.words).subspan(1));
   if (added) return start_single(std::move(invocation));
   server_.inspect_reply("watch", added.error());
@@ -340,7 +343,7 @@ bool Session::abort(const Error& error) {
   const std::size_t before = output_.size();
   closing_ = true;
   pipeline_.abort(error);
-  while (auto reply = pipeline_.take_reply()) write(*std::move(reply));
+  drain_pipeline();
   if (job_ || next_) write(next_ ? resp::error(error) : job_->error_reply(error));
   job_.reset();
   return output_.size() > before;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "gateway/redis/command_table.hpp"
+#include "redis/encoding/collection.hpp"
 
 namespace starling::gateway::redis {
 
@@ -18,11 +19,12 @@ class Transaction {
     Bytes unit{};  ///< of a program
     std::size_t commands{};
     bool writes{};
-    std::vector<Bytes> replies{};  ///< none if the watched key has changed
+    Bytes replies{};  ///< an item for each command; empty if the watched key has changed
   };
 
-  /// With `exec` the reply is an array.
-  Transaction(Connection& connection, std::vector<Invocation> invocations, bool exec);
+  Transaction(Connection& connection, Invocation&& invocation);
+  /// Plans the commands of an EXEC, whose reply is an array.
+  Transaction(Connection& connection, std::vector<Invocation> invocations);
   /// Lets it run only if the key has this version.
   void watch(const ring::Key& key, std::uint64_t version);
 
@@ -36,11 +38,11 @@ class Transaction {
   bool is_over_budget() const { return script_steps_ > 2 * ScriptBudget::steps_max; }
   /// Returns the reply of a script without a key that was refused. A transaction with one must not run.
   const std::optional<Bytes>& refusal() const { return refusal_; }
-  std::string_view name() const { return exec_ ? "exec" : steps_.front().invocation.command->name; }
+  std::string_view name() const { return is_exec() ? "exec" : only_command_->name; }
   std::size_t bytes() const { return bytes_; }
 
-  /// Requires the replies of all parts, and takes them.
-  Bytes take_reply();
+  /// Appends its reply. Requires the replies of all parts.
+  void append_reply(Bytes& out) const;
   /// Returns the reply after a failure.
   Bytes failure_reply(const Error& error, bool may_have_written) const;
 
@@ -55,14 +57,20 @@ class Transaction {
     std::vector<Place> places{};
   };
 
+  bool is_exec() const { return only_command_ == nullptr; }
+  void add_step(Invocation&& invocation);
+  /// Plans a command without a step if its reply is that of its only key. Returns whether it has.
+  bool plan_simple(const Invocation& invocation);
   Result<> plan(Step& step);
   Result<> plan_spread(Step& step, const std::vector<std::size_t>& positions);
   /// Runs a script that declares no key. Returns the key that it uses nevertheless, or else sets its reply.
   std::optional<Bytes> run_without_key(Invocation& invocation, std::span<const BytesView> words);
-  Place add(ring::Key key, std::span<const BytesView> words, bool writes);
-  Bytes take_reply(Step& step);
+  Place add(ring::Key&& key, std::span<const BytesView> words, bool writes);
+  Bytes reply_of_steps() const;
+  Bytes reply_of(const Step& step, std::span<const Items> by_part) const;
 
   Connection& connection_;
+  const Command* only_command_{};
   std::vector<Step> steps_;
   std::vector<Part> parts_;
   std::map<ring::Key, std::size_t> later_parts_;  ///< the indexes of all but the first
@@ -70,8 +78,7 @@ class Transaction {
   std::optional<Bytes> refusal_;
   std::size_t bytes_{};
   std::uint64_t script_steps_{};
-  bool exec_;
-  bool may_release_;
+  bool may_release_{};
   bool writes_{};
 };
 

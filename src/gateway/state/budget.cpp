@@ -25,6 +25,26 @@ std::size_t carried_by(const T& one) {
 
 }  // namespace
 
+Charge Budget::note_request(const port::ClientRequest& request, std::size_t bytes,
+                            std::optional<std::size_t> from_client) {
+  Charge charge{.bytes = bytes, .reads = from_client && returns_payload(request)};
+  // A short Redis command says nothing about the size of its reply.
+  if (from_client && *from_client > (charge.reads ? read_estimate : 0)) observe(*from_client);
+  if (const auto* put = std::get_if<port::PutRequest>(&request)) note_size(put->key.token, put->value.size());
+  if (const auto* get = std::get_if<port::GetRequest>(&request)) {
+    charge.key = get->key.token;
+    charge.bytes += known_size(charge.key);
+  }
+  return charge;
+}
+
+void Budget::note_reply(const Charge& charge, const port::ClientReply& reply) {
+  if (!charge.reads) return;
+  const std::size_t bytes = payload_of(reply);
+  observe(bytes);
+  if (std::holds_alternative<port::GetReply>(reply)) note_size(charge.key, bytes);
+}
+
 std::size_t payload_of(const Action& action) {
   return std::visit([](const auto& one) { return carried_by(one); }, action);
 }

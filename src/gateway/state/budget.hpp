@@ -2,10 +2,18 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "gateway/operation/operation.hpp"
 
 namespace starling::gateway {
+
+/// The part of the budget that a core request holds until its reply.
+struct Charge {
+  std::size_t bytes{};
+  bool reads{};  ///< the size of its reply is unknown
+  Token key{};   ///< of a get
+};
 
 /// The memory that all connections of a node hold for requests and results.
 struct Budget {
@@ -38,6 +46,11 @@ struct Budget {
     const auto found = big_keys.find(key);
     return found == big_keys.end() ? 0 : found->second;
   }
+
+  /// Updates the estimates, and returns the charge for a request of so many `bytes`. For a client's own request,
+  /// `from_client` says how many of them the client has sent.
+  Charge note_request(const port::ClientRequest& request, std::size_t bytes, std::optional<std::size_t> from_client);
+  void note_reply(const Charge& charge, const port::ClientReply& reply);
 };
 
 // These return the bytes that the budget is charged with.

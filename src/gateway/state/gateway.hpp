@@ -43,6 +43,8 @@ struct Gateway {
   /// Both sizes are the same on all nodes of a cluster. Only simulations and tests reduce them.
   std::size_t chunk_bytes = ring::chunk_bytes;
   std::size_t inline_bytes_max = value_bytes_max;  ///< larger values are stored as chunks
+  /// Simulations and tests set it, to check that a task answers as a single step does.
+  bool ignores_one_step{};
 
   Budget budget{};
   large::ActiveUploads uploads{};

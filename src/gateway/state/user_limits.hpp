@@ -72,6 +72,7 @@ class UserShare {
   UserShare& operator=(const UserShare&) = delete;
 
   bool belongs_to(const Account& account) const { return user_ != nullptr && user_->first == account.name; }
+  bool is_limited() const { return limited_; }
   /// Makes this a connection of the account. Fails, and changes nothing, if that has too many.
   Result<> join(const Account& account);
   /// Replaces the amounts that this connection has in flight.

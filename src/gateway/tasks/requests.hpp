@@ -16,6 +16,11 @@ void apply_options(op::WatchItems& watch, const Options& options);
 port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Options& options,
                              const format::large::Manifest* manifest = nullptr);
 
+/// Returns whether a read gives its client handles in place of large values.
+inline bool gets_handles(Caller::Via via, const Options& options) {
+  return options.large || via != Caller::Via::msgpack;
+}
+
 inline bool reads_first(const op::Put& put) { return put.precondition || (put.read_first && !put.context); }
 
 /// Reads the key of a write. An unconditional write that accepts fewer replicas than a quorum falls back to as few.

@@ -34,6 +34,10 @@ Task& Scheduler::add_task(const Operation& operation, std::uint64_t tag) {
   return task;
 }
 
+void Scheduler::refuse(const Operation& operation, std::uint64_t tag, const Error& error) {
+  receiver_.on_result({operation.method, operation.options, tag}, port::Failure{error});
+}
+
 void Scheduler::answer(const Call& call, Outcome&& outcome) {
   audit_result(guard_, call, outcome);
   conceal(gateway_, guard_, *call.method, outcome);
@@ -45,12 +49,10 @@ void Scheduler::write(BytesView bytes, bool last) {
 }
 
 void Scheduler::send(port::ClientRequest&& request, Task::Step&& step) {
-  hold(step.bytes);
+  const Charge charge = step.charge;
   waiting_ += step.purpose == Purpose::wait;
-  reads_ += step.reads;
-  gateway_.budget.reads += step.reads;
   requests_.emplace_back(steps_.emplace(std::move(step)), std::move(request));
-  update_share();
+  hold(charge);
 }
 
 void Scheduler::poll(std::vector<Asked>& asked) {
@@ -60,7 +62,7 @@ void Scheduler::poll(std::vector<Asked>& asked) {
     task->resume();
   }
   if (asked.empty())
-    asked.swap(requests_);
+    asked = std::exchange(requests_, {});
   else
     std::ranges::move(std::exchange(requests_, {}), std::back_inserter(asked));
   ended_.clear();
@@ -68,17 +70,32 @@ void Scheduler::poll(std::vector<Asked>& asked) {
 }
 
 void Scheduler::reply(std::uint64_t id, port::ClientReply&& reply) {
+  if ((id & single_bit) != 0)
+    finish_single(id & ~single_bit, std::move(reply));
+  else
+    continue_task(id, std::move(reply));
+  account();
+}
+
+void Scheduler::finish_single(std::uint64_t id, port::ClientReply&& reply) {
+  Single* found = singles_.find(id);
+  ensure(found != nullptr, "a reply to no pending request");
+  const Single single = std::move(*found);  // the receiver may submit further operations
+  singles_.erase(id);
+  release(single.charge);
+  gateway_.budget.note_reply(single.charge, reply);
+  answer(single.call, outcome_of(std::move(reply)));
+}
+
+void Scheduler::continue_task(std::uint64_t id, port::ClientReply&& reply) {
   Task::Step* found = steps_.find(id);
   ensure(found != nullptr, "a reply to no pending request");
   Task::Step step = std::move(*found);
   steps_.erase(id);
-  release(step.bytes);
+  release(step.charge);
   waiting_ -= step.purpose == Purpose::wait;
-  reads_ -= step.reads;
-  gateway_.budget.reads -= step.reads;
   step.task->on_reply(step, std::move(reply));
   ended_.clear();
-  account();
 }
 
 // --- The budget ---
@@ -93,6 +110,19 @@ void Scheduler::release(std::size_t bytes) {
   gateway_.budget.used -= bytes;
 }
 
+void Scheduler::hold(const Charge& charge) {
+  hold(charge.bytes);
+  reads_ += charge.reads;
+  gateway_.budget.reads += charge.reads;
+  update_share();
+}
+
+void Scheduler::release(const Charge& charge) {
+  release(charge.bytes);
+  reads_ -= charge.reads;
+  gateway_.budget.reads -= charge.reads;
+}
+
 /// Counts gathered results twice, because they are copied into one response when their batch ends.
 void Scheduler::account() {
   const auto [input, gathered, unread] = receiver_.buffers();
@@ -101,7 +131,7 @@ void Scheduler::account() {
   update_share();
 }
 
-Result<> Scheduler::admit(std::size_t bytes) {
+Result<> Scheduler::admit_beyond_guarantee(std::size_t bytes) {
   update_share();
   if (auto admitted = guard_.check_bytes(bytes); !admitted) return admitted;
   const Budget& budget = gateway_.budget;

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <list>
+#include <utility>
 #include <vector>
 
 #include "base/slot_table.hpp"
@@ -44,8 +46,8 @@ struct Asked {
   port::ClientRequest request;
 };
 
-/// The part of a Channel that runs its tasks: queues their core requests, routes the replies, charges the budget, and
-/// paces reads and downloads. The driver calls poll() after submitting, and whenever has_work().
+/// The part of a Channel that runs its operations: queues their core requests, routes the replies, charges the budget,
+/// and paces reads and downloads. The driver calls poll() after submitting, and whenever has_work().
 class Scheduler {
  public:
   Scheduler(const Scheduler&) = delete;
@@ -57,7 +59,11 @@ class Scheduler {
 
   /// Resumes downloads, and appends the requests that the core has to serve.
   void poll(std::vector<Asked>& asked);
-  bool has_work() const { return !requests_.empty() || can_resume(); }
+  /// Queues further requests in the memory of `asked`, which the next poll() returns. An idle channel thus holds none.
+  void borrow(std::vector<Asked>& asked) {
+    if (requests_.empty() && asked.empty()) requests_.swap(asked);
+  }
+  bool has_work() const { return !requests_.empty() || (!blocked_.empty() && can_resume()); }
   /// Takes the core's reply to a request, in any order.
   void reply(std::uint64_t id, port::ClientReply&& reply);
 
@@ -67,12 +73,15 @@ class Scheduler {
            may_read() && !guard_.share().is_paced();
   }
   /// Returns the number of requests that count against the window. Those of Purpose::wait do not.
-  std::size_t in_flight() const { return steps_.size() - waiting_ + blocked_.size(); }
+  std::size_t in_flight() const { return active() + blocked_.size(); }
   std::size_t waiting() const { return waiting_; }
   /// Charges the budget with the current size of the receiver's buffers.
   void account();
   /// Fails with OVERLOADED if the budget or the user's limit does not allow so many more bytes.
-  Result<> admit(std::size_t bytes);
+  Result<> admit(std::size_t bytes) {
+    const std::size_t guaranteed = std::min(gateway_.budget.guaranteed, UserShare::guaranteed_bytes);
+    return held_ + buffered_ + bytes <= guaranteed ? Result<>() : admit_beyond_guarantee(bytes);
+  }
 
   /// Fails if a change of Gateway::access has ended the caller's login, or its permission for a running transfer.
   Result<> recheck() { return guard_.recheck(!tasks_.empty()); }
@@ -88,18 +97,47 @@ class Scheduler {
 
   /// Creates the task of an authorised operation, without starting it.
   Task& add_task(const Operation& operation, std::uint64_t tag);
-  Receiver& receiver() const { return receiver_; }
+  /// Answers an operation that has not begun.
+  [[gnu::cold, gnu::noinline]] void refuse(const Operation& operation, std::uint64_t tag, const Error& error);
 
  private:
+  friend class OneStep;
   friend class Task;
+
+  /// An operation without a task, whose core request is in flight.
+  struct Single {
+    Single(const Operation& operation, std::uint64_t tag) : call{operation.method, operation.options, tag} {}
+
+    Call call;
+    Charge charge;
+  };
+  /// Marks the id of a Single. Any other id is that of a Task::Step.
+  static constexpr std::uint64_t single_bit = std::uint64_t{1} << 63;
+
+  /// Sends the only request of an admitted operation, and returns the call that its result will have.
+  Call& send_single(const Operation& operation, std::uint64_t tag, auto&& request, std::size_t from_client) {
+    const std::uint64_t id = singles_.emplace(operation, tag);
+    const Asked& asked = requests_.emplace_back(id | single_bit, std::forward<decltype(request)>(request));
+    Single& single = *singles_.find(id);
+    single.charge = gateway_.budget.note_request(asked.request, payload_of(asked.request), from_client);
+    hold(single.charge);
+    return single.call;
+  }
+  void finish_single(std::uint64_t id, port::ClientReply&& reply);
+  void continue_task(std::uint64_t id, port::ClientReply&& reply);
+  /// Returns the number of core requests in flight, without those of Purpose::wait.
+  std::size_t active() const { return singles_.size() + steps_.size() - waiting_; }
 
   void answer(const Call& call, Outcome&& outcome);
   void send(port::ClientRequest&& request, Task::Step&& step);
   void hold(std::size_t bytes);
   void release(std::size_t bytes);
+  void hold(const Charge& charge);
+  void release(const Charge& charge);
+  Result<> admit_beyond_guarantee(std::size_t bytes);
   Result<> admit_output(std::size_t bytes);
   Outcome outcome_of(port::ClientReply&& reply);
-  void update_share() { guard_.share().set({steps_.size() - waiting_, waiting_, held_ + buffered_}); }
+  void update_share() { guard_.share().set({active(), waiting_, held_ + buffered_}); }
   bool may_read() const;
   bool can_resume() const;
 
@@ -111,6 +149,7 @@ class Scheduler {
   std::list<Task> tasks_;
   std::list<Task> ended_;  ///< destroyed only where none of their functions is running
   SlotTable<Task::Step> steps_{0};
+  SlotTable<Single> singles_{0};
   std::vector<Task*> blocked_;  ///< wait for the client to read, oldest first
   Task* streaming_{};
   std::size_t downloads_{};  ///< resumed and not blocked again

@@ -60,22 +60,15 @@ void Task::send(Purpose purpose, port::ClientRequest&& request, Then<port::Clien
   // Every request passes here, so no task can write an item of the wrong kind unnoticed.
   if (gateway().access.has_atomic_items() && send_to_atomic_item(*this, request, then)) return;
   guard_item_write(gateway(), request, then);
-  Budget& budget = gateway().budget;
-  Step step{.task = this, .purpose = purpose, .then = std::move(then), .bytes = payload_of(request)};
+  const std::size_t bytes = payload_of(request);
   // The charge for a value moves from the task to the request that writes it.
-  const std::size_t moved = std::min(held_, step.bytes);
+  const std::size_t moved = std::min(held_, bytes);
   held_ -= moved;
   scheduler_.release(moved);
-  if (purpose == Purpose::chunk) step.bytes = gateway().chunk_bytes;
-  step.reads = purpose == Purpose::client && returns_payload(request);
-  // A short Redis command says nothing about the size of its reply.
-  if (purpose == Purpose::client && moved > (step.reads ? budget.read_estimate : 0)) budget.observe(moved);
-  if (const auto* put = std::get_if<port::PutRequest>(&request)) budget.note_size(put->key.token, put->value.size());
-  if (const auto* get = std::get_if<port::GetRequest>(&request)) {
-    step.key = get->key.token;
-    step.bytes += budget.known_size(step.key);
-  }
-  attempt(std::move(request), std::move(step));
+  const Charge charge =
+      gateway().budget.note_request(request, purpose == Purpose::chunk ? gateway().chunk_bytes : bytes,
+                                    purpose == Purpose::client ? std::optional(moved) : std::nullopt);
+  attempt(std::move(request), {.task = this, .purpose = purpose, .then = std::move(then), .charge = charge});
 }
 
 void Task::forward(port::ClientRequest&& request) {
@@ -92,11 +85,7 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
   --steps_;
   // A late reply only releases the task: its continuation could produce a second result.
   if (finished_) return end_if_idle();
-  if (step.reads) {
-    const std::size_t bytes = payload_of(reply);
-    gateway().budget.observe(bytes);
-    if (std::holds_alternative<port::GetReply>(reply)) gateway().budget.note_size(step.key, bytes);
-  }
+  gateway().budget.note_reply(step.charge, reply);
   if (auto* failure = std::get_if<port::Failure>(&reply)) {
     ErrorCode& code = failure->error.code;
     if (const auto retry = std::move(step.retry);

@@ -97,9 +97,7 @@ class Task {
     Then<port::ClientReply&&> then;
     int attempts{};
     std::unique_ptr<port::ClientRequest> retry{};  ///< a copy, unless this is the last attempt
-    std::size_t bytes{};
-    bool reads{};  ///< the size of its reply is unknown
-    Token key{};   ///< of a get
+    Charge charge{};
   };
 
   template <class Reply>

@@ -141,7 +141,8 @@ void ClientConnection::on_bytes(BytesView bytes) {
     grown_by_ = 0;
     waiting_since_ = loop_.lately();
   }
-  for (std::vector<gateway::Conversation::Asked> asked;;) {
+  std::vector<gateway::Asked> asked = std::exchange(owner_.request_buffer, {});
+  for (;;) {
     const bool was_between = !conversation_->mid_message();
     const std::size_t unread = conversation_->unread_bytes();
     conversation_->feed(std::exchange(bytes, {}), asked);
@@ -150,6 +151,7 @@ void ClientConnection::on_bytes(BytesView bytes) {
     ask(asked);
     if (!conversation_->wants_input() || !conversation_->mid_message()) break;
   }
+  owner_.request_buffer = std::move(asked);
   feeding_ = false;
   after_change();
 }
@@ -172,7 +174,7 @@ bool ClientConnection::on_end() {
 /// Something that may have held requests back is gone.
 void ClientConnection::go_on() {
   if (feeding_) return;  // on_bytes() looks again
-  if (conversation_->wants_input() && conversation_->mid_message()) return on_bytes({});
+  if (conversation_->mid_message() && conversation_->wants_input()) return on_bytes({});
   after_change();
 }
 

@@ -21,6 +21,9 @@ class ClientConnectionOwner {
   virtual std::optional<security::TlsContext> tls_context() const = 0;
   /// Reports a client whose TLS failed or is not offered.
   virtual void on_tls_refused(ClientConnection& connection, std::string_view why) = 0;
+
+  /// Empty. The connections take turns in using its memory.
+  std::vector<gateway::Asked> request_buffer;
 };
 
 /// One client: a stream and the conversation that understands it. The conversation holds what it has to say

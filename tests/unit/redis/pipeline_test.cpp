@@ -1,7 +1,9 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/random.hpp"
 #include "fake_node.hpp"
+#include "redis/commands.hpp"
 
 using namespace starling;
 using namespace starling::gateway::redis;
@@ -72,6 +74,43 @@ TEST_CASE_FIXTURE(Pipelines, "per_key keeps the orders that it promises") {
   CHECK(waves(per_key, "SET a 1\nSET b 1\nINCR a\nGET c\nSET z 1") == "abc z");
   CHECK(waves(per_key, "SET a 1\nDEL b\nMULTI\nINCR c\nEXEC\nGET b\nSET d 1\nGET z") == "ad bc z");
   CHECK(waves(per_key, "SET a 1\nSET b 1\nPING\nSET c 1\nMSET d 1 e 1\nGET f\nGET z") == "ab c de f z");
+}
+
+TEST_CASE_FIXTURE(Pipelines, "a deep pipeline answers like single commands, in whatever order its requests return") {
+  Random random(1);
+  FakeNode other;
+  FakeClient one_by_one{other};
+  for (FakeClient* client : {&ordered, &per_key}) {
+    Bytes lines;
+    Bytes expected;
+    for (int count = 1; count <= 600; ++count) {
+      constexpr std::array verbs{"GET", "GET", "GET", "INCR", "INCR", "DEL"};
+      const char* verb = count % 200 == 0 ? "DEL k0" : verbs[random.next() % verbs.size()];
+      const Bytes line = fmt::format("{} k{}\n", verb, random.next() % 90);
+      one_by_one.write(line);
+      expected += one_by_one.read();
+      lines += line;
+    }
+    for (client->write(lines); !client->asked.empty();) {
+      std::swap(client->asked[random.next() % client->asked.size()], client->asked.back());
+      client->session->reply(client->asked.back().id, node.answer(client->asked.back().request));
+      client->asked.pop_back();
+      if (client->session->mid_message()) client->write({});
+    }
+    CHECK(client->read() == expected);
+  }
+}
+
+TEST_CASE_FIXTURE(Pipelines, "a command alone answers as it does in a transaction") {
+  FakeNode other;
+  FakeClient in_multi{other};
+  for (const KeyCommand& command : key_commands()) {
+    if (command.is_script()) continue;
+    Bytes line(command.name);
+    for (int words = 1; words < std::abs(command.arity); ++words) line += " 1";
+    CAPTURE(line);
+    CHECK(in_multi("MULTI\n" + line + "\nEXEC") == "+OK +QUEUED *1 " + ordered(line));
+  }
 }
 
 TEST_CASE_FIXTURE(Pipelines, "a failed write stops the writes behind it, but no read and no later pipeline") {
