@@ -49,6 +49,7 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
       index_(network.attach(*this)),
       disk_(agenda, random_.fork()),
       clock_(agenda) {
+  gateway_->ignores_one_step = index_ % 3 == 2;
   gateway_->wall_time = [this] { return clock_.wall(); };
   gateway_->now = [&agenda] { return agenda.now(); };
   gateway_->random = [ids = Random(index_ + 1)]() mutable { return ids.next(); };
