@@ -6,7 +6,6 @@
 
 #include "base/byte_stream.hpp"
 #include "base/error_table.hpp"
-#include "base/release.hpp"
 #include "redis/program.hpp"
 
 namespace starling::gateway::redis {
@@ -118,15 +117,12 @@ bool Pipeline::start_pass() {
 }
 
 /// A double collect (Afek et al. 1993): the reads whose keys are unchanged since an earlier pass all held when this one
-/// began, and the next read held some time later. So these count, in their order. The others run again.
+/// began, and the next read held some time later. So these count, in their order. The others run again,
+/// and keep their replies, which the core may then only confirm.
 void Pipeline::end_pass() {
   const auto next = std::ranges::find_if(pass_, [](const Slot* slot) { return !slot->unchanged && !slot->failure; });
   const std::size_t valid = next - pass_.begin() + 1;
-  for (Slot* slot : pass_ | std::views::drop(valid)) {
-    slots_.retry(*slot);
-    release(slot->transaction.parts()[0].replies);
-    reply_bytes_ -= std::exchange(slot->reply_bytes, 0);
-  }
+  for (Slot* slot : pass_ | std::views::drop(valid)) slots_.retry(*slot);
   // Busy keys shorten the passes, so that few reads are wasted.
   const bool met_change = next != pass_.end() && (*next)->passes > 1;
   pass_size_max_ = met_change ? 2 * valid + 2 : 2 * std::min(pass_size_max_, Slots::size_max);
@@ -157,10 +153,11 @@ void Pipeline::send(Slot& first, Followers followers) {
   request.writes = writes;
   connection_.channel.submit({&method_for(writes),
                               {},
-                              op::Atomic{first.transaction.parts()[request.part].key,
-                                         {.kind = writes ? ProgramKind::program : ProgramKind::query,
-                                          .value = encode_program(connection_.version, units_),
-                                          .if_version = if_version}}},
+                              op::Atomic{.key = first.transaction.parts()[request.part].key,
+                                         .operation = {.kind = writes ? ProgramKind::program : ProgramKind::query,
+                                                       .value = encode_program(connection_.version, units_),
+                                                       .if_version = if_version},
+                                         .earlier = request.earlier()}},
                              requests_.insert(request));
 }
 
@@ -200,8 +197,14 @@ void Pipeline::take_replies(Bytes& out) {
 }
 
 void Pipeline::on_replies(const Request& request, port::AtomicReply&& result) {
-  ByteReader left(result.value);
   Slot* slot = request.first;
+  if (result.digest != 0 && result.digest == request.earlier().digest) {  // its earlier replies still hold
+    --slot->running;
+    ++slot->passes;
+    slot->unchanged = true;
+    return;
+  }
+  ByteReader left(result.value);
   if (watch_.key == slot->transaction.parts()[request.part].key) {
     if (!watch_.version) watch_.version = result.version;
     watch_.changed |= result.applied || watch_.version != result.version;
@@ -219,6 +222,7 @@ void Pipeline::on_replies(const Request& request, port::AtomicReply&& result) {
         fail_slot(*slot, {ErrorCode::malformed, "a replica sent no reply"});
       continue;
     }
+    if (slot->passes > 0) reply_bytes_ -= std::exchange(slot->reply_bytes, 0);
     hold(*slot, replies.size());
     if (replies.size() == result.value.size())
       part.replies = std::move(result.value);
@@ -231,6 +235,7 @@ void Pipeline::on_replies(const Request& request, port::AtomicReply&& result) {
         slot->passes++ > 0 && slot->stamp == result.stamp && result.now_ms < slot->stamp_ms + stamp_life_ms;
     slot->stamp = result.stamp;
     slot->stamp_ms = result.now_ms;
+    slot->earlier = {result.digest, result.expires};
   }
 }
 

@@ -55,6 +55,8 @@ class Pipeline {
     std::size_t part{};
     std::size_t count{};
     bool writes{};
+
+    port::EarlierRead earlier() const { return count == 1 ? first->earlier : port::EarlierRead(); }
   };
 
   void on_pushed(Slot& slot);

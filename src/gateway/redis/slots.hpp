@@ -38,6 +38,7 @@ struct Slot {
   int passes{};                       ///< in which it was read
   std::uint64_t stamp{}, stamp_ms{};  ///< of the last
   bool unchanged{};                   ///< since the one before
+  port::EarlierRead earlier;          ///< names the state that its replies come from
 };
 
 /// The slots of a pipeline in their order. Tracks their dependencies, so that a reply needs no walk over all of them.

@@ -30,6 +30,7 @@ struct FakeNode {
   std::uint64_t versions{};
   std::map<ring::Key, std::uint64_t> stamps;
   std::size_t requests{};
+  std::size_t confirmations{};
   /// Runs before each atomic request, and may fail it.
   std::function<std::optional<ErrorCode>(const port::AtomicRequest&)> intercept;
 
@@ -39,6 +40,10 @@ struct FakeNode {
     if (const auto* scan = std::get_if<port::ScanRequest>(&request)) return list(*scan);
     const auto& atomic = std::get<port::AtomicRequest>(request);
     if (const auto code = intercept ? intercept(atomic) : std::nullopt) return port::Failure{{*code, "injected"}};
+    if (atomic.earlier.digest != 0 && atomic.earlier.digest == stamps[atomic.key]) {
+      ++confirmations;
+      return port::AtomicReply{.digest = atomic.earlier.digest};
+    }
     return apply(atomic.key, atomic.operation);
   }
 
@@ -80,7 +85,7 @@ struct FakeNode {
     if (!output) return port::Failure{output.error()};
     auto result = std::get<port::AtomicReply>(apply(key, take_effect(*output)));
     result.value = output->replies;
-    result.stamp = stamps[key];
+    result.stamp = result.digest = stamps[key];
     return result;
   }
 

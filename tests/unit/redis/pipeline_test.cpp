@@ -70,6 +70,14 @@ TEST_CASE_FIXTURE(Pipelines, "a read is repeated behind a key that was created a
   CHECK(waves(ordered, "GET a\nGET b\nGET c") == "abc bc c");
 }
 
+TEST_CASE_FIXTURE(Pipelines, "a later pass only confirms the replies of unchanged keys") {
+  ordered("MSET a 1 b 2 c 3 d 4");
+  interleave({{5, "SET c 5"}});
+  CHECK(ordered("GET a\nGET b\nGET c\nGET d") == "$1 1 $1 2 $1 5 $1 4");
+  CHECK(node.confirmations == 3);  // d twice, because c has changed before it
+  CHECK(node.gateway.budget.used == 0);
+}
+
 TEST_CASE_FIXTURE(Pipelines, "per_key keeps the orders that it promises") {
   CHECK(waves(per_key, "SET a 1\nSET b 1\nINCR a\nGET c\nSET z 1") == "abc z");
   CHECK(waves(per_key, "SET a 1\nDEL b\nMULTI\nINCR c\nEXEC\nGET b\nSET d 1\nGET z") == "ad bc z");
