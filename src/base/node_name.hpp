@@ -6,6 +6,9 @@
 
 namespace starling {
 
+/// Where a command takes nodes, "machine:NAME" stands for a machine even if a node has the same name.
+inline constexpr std::string_view machine_prefix = "machine:";
+
 /// Returns whether `name` is the default name, HOST-PORT, of a node on `host`. The host may omit its domain.
 /// Privileged ports do not count, so that "db" does not match a node that was named "db-3".
 inline bool is_default_name_on(std::string_view name, std::string_view host) {

@@ -24,6 +24,7 @@ struct Config {
   std::string name;
   std::string zone;
   std::string machine{};
+  std::uint32_t node_count = 1;  ///< the nodes that are started together on this machine; they join in one change
   std::uint32_t weight = 1;
   wire::Version speaks = wire::newest_version;  ///< of the peer protocol
   std::string release;                          ///< of this program, for people

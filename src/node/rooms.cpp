@@ -26,7 +26,8 @@ topology::FoundingConfig founding_config(const Config& config, const storage::Bo
           .secrets = std::ref(secrets),
           .announces_name = config.announces_name,
           .takes_over = config.join_at_once,
-          .installation = config.installation};
+          .installation = config.installation,
+          .node_count = config.node_count};
 }
 
 wire::MemberUpdate self_update(const Config& config, const storage::BootRecord& boot) {

@@ -15,6 +15,7 @@
 namespace starling::port {
 
 /// A node as a person names it: by its name, its id in hex, or the host:port of its peer address.
+/// In a list of nodes, it may also be a machine (health/observe/machines.hpp).
 struct NodeName {
   std::string words;
   std::optional<Address> address;  ///< if the words are one
@@ -29,8 +30,11 @@ struct NodeName {
 /// relabel: the ring records the zones, machines and weights that its members are configured with now.
 /// replicas: the replica count changes.
 /// reconcile: one step towards a ring of exactly these nodes, answered by a ReconcileReply.
+/// regroup: nodes that share machines get few partners (ring/slices.hpp).
 struct ChangeRequest {
-  enum class Kind : std::uint8_t { join, leave, remove, replace, abort, rebalance, relabel, replicas, reconcile };
+  enum class Kind : std::uint8_t {
+    join, leave, remove, replace, abort, rebalance, relabel, replicas, reconcile, regroup
+  };
   Kind kind{};
   std::vector<NodeName> nodes;
   bool dry_run{};
@@ -98,6 +102,9 @@ struct ChangeReply {
   /// Of a dry run of a forced one: the names of those nodes that were alive a short while ago, and may still be.
   std::vector<std::string> alive_lately{};
   std::vector<std::string> warnings{};  ///< what an operator may not have meant, in sentences
+  /// The most nodes with which one node shares partitions. Set if a machine has several members.
+  std::optional<std::uint32_t> partners_before{};
+  std::optional<std::uint32_t> partners_after{};
 };
 
 /// How far the change that is under way has come (part of StatusReply).

@@ -157,7 +157,8 @@ auto fields(Of<VoterReport> auto& m) { return std::tie(m.epoch, m.ring_hash, m.a
 constexpr MessageKind kind(Type<JoinAsk>) { return {36, "join_ask"}; }
 auto fields(Of<JoinAsk> auto& m) {
   return list(m.node, m.name, m.zone, m.weight, m.peer, m.at_once, since(4, m.speaks), since(4, m.machine),
-              since(5, m.announces_name), since(5, m.usage), since(6, m.takes_over), since(6, m.installation));
+              since(5, m.announces_name), since(5, m.usage), since(6, m.takes_over), since(6, m.installation),
+              since(6, m.node_count));
 }
 constexpr MessageKind kind(Type<JoinInvite>) { return {37, "join_invite"}; }
 auto fields(Of<JoinInvite> auto& m) { return std::tie(m.contacts); }

@@ -155,6 +155,7 @@ struct JoinAsk {
   std::optional<Usage> usage{};
   bool takes_over{};  ///< it replaces the member that it was before a lost disk, also without `at_once`
   std::string installation{};  ///< the sender's cluster.installation
+  std::uint32_t node_count{1};  ///< the nodes that were started together on its machine
   friend bool operator==(const JoinAsk&, const JoinAsk&) = default;
 };
 /// "Ask to join": to an address that an operator has named. With members who may be asked.

@@ -102,6 +102,7 @@ std::span<const Handler> change_handlers() {
       {protocol::method("cluster.leave"), decode_change<Kind::leave>},
       {protocol::method("cluster.remove"), decode_change<Kind::remove>},
       {protocol::method("cluster.relabel"), decode_change<Kind::relabel>},
+      {protocol::method("cluster.regroup"), decode_change<Kind::regroup>},
       {protocol::method("cluster.replicas"), decode_change<Kind::replicas>},
       {protocol::method("cluster.reconcile"), decode_reconcile},
       {protocol::method("cluster.can_stop"), decode_can_stop},

@@ -52,7 +52,8 @@ function showMembers({ status, ring, nodes }) {
     for (const member of replicas) shares.set(ring.members[member].id, shares.get(ring.members[member].id) + 1);
   const row = node => html("tr", { "data-node": node.id },
     html("td", { class: "number" }, String(node.number)),
-    html("th", { scope: "row" }, html("span", {}, node.name), html("small", {}, node.self ? "this node" : node.peer)),
+    html("th", { scope: "row" }, html("span", {}, node.name), html("small", {}, node.self ? "this node" : node.peer),
+      node.machine ? html("small", {}, `on ${node.machine}`) : ""),
     html("td", {}, html("span", { class: `state ${node.tone}` }, node.words), dissent(node),
       node.standing === "active" ? "" : html("small", {}, node.standing)),
     html("td", { class: "amount share" }, plain.format(shares.get(node.id) ?? 0)),
