@@ -25,4 +25,13 @@ std::size_t zones_spanned(const Assignment& assignment, std::span<const Member> 
   return least;
 }
 
+std::uint32_t most_partners(const Assignment& assignment) {
+  std::map<NodeId, std::set<NodeId>> sharers;
+  for (const PreferenceList& list : assignment)
+    for (const NodeId owner : list) sharers[owner].insert(list.begin(), list.end());
+  std::size_t most = 0;
+  for (const auto& [owner, all] : sharers) most = std::max(most, all.size() - 1);
+  return static_cast<std::uint32_t>(most);
+}
+
 }  // namespace starling::ring

@@ -137,6 +137,9 @@ Ring settle(const Ring& changing) {
 Ring abort_change(const Ring& changing) {
   ensure(changing.stage() == Stage::read_old, "only what nobody reads yet can be given up");
   RingParts parts = successor(changing);
+  const auto is_active = [](const Member& member) { return member.standing == Standing::active; };
+  if (parts.replicas_before == 0 && std::ranges::all_of(parts.members, is_active))
+    for (Member& member : parts.members) member.slice = 0;
   std::erase_if(parts.members, [](const Member& member) { return member.standing == Standing::joining; });
   for (Member& member : parts.members) member.standing = Standing::active;
   if (parts.replicas_before != 0) parts.replicas = std::exchange(parts.replicas_before, 0);

@@ -26,6 +26,7 @@ Ring read_from_new(const Ring& changing);
 Ring settle(const Ring& changing);
 /// From read_old: back to where it began. Those who were joining are no members then, and nobody is leaving.
 /// A changing N is the former one again; lists that have followed it part of the way return by further changes.
+/// If neither members nor N were changing, the slices are dropped, or a regrouping would begin again at once.
 Ring abort_change(const Ring& changing);
 
 /// Returns the next ring, with this policy and nothing else changed. It may follow in any stage.

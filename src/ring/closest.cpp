@@ -50,12 +50,15 @@ struct Arc {
 /// has arcs to the machine's members, and while it is taken, its holder has.
 class Filling {
  public:
-  Filling(const Lists& present, const Domains& domains, const FairBounds& fair, std::uint32_t length, Random random)
+  Filling(const Lists& present, const Domains& domains, const FairBounds& fair, const Slices& slices,
+          std::uint32_t length, Random random)
       : present_(present),
         lists_(present.size()),
         domains_(domains),
         fair_(fair),
-        optional_cost_(static_cast<std::int64_t>(lists_ * length + 1)),
+        slices_(slices),
+        outside_cost_(static_cast<std::int64_t>(lists_ * length + 1)),
+        optional_cost_(outside_cost_ * outside_cost_),
         zone_order_(lists_, domains.zones.size(), std::vector{Domain{.first = 0, .end = domains.zones.size()}}, random),
         member_order_(lists_, fair.loads.size(), domains.zones, random),
         held_(lists_),
@@ -79,9 +82,11 @@ class Filling {
     return is_member(node) ? domains_.zone_of[node - first_member()] : zone_of_slot(node);
   }
   std::span<const Domain> zones() const { return domains_.zones; }
+  /// Returns the extra cost of a place outside its member's slice.
+  std::int64_t outside_cost() const { return outside_cost_; }
 
-  /// Counts a node's arcs. The last ones of a slot lead to members that are new in its list and cost 1; they are
-  /// nearly all arcs of the graph, and count only if `with_new`.
+  /// Counts a node's arcs. The last ones of a slot lead to members that are new in its list and cost at least 1;
+  /// they are nearly all arcs of the graph, and count only if `with_new`.
   std::size_t degree(std::size_t node, bool with_new) const {
     if (is_list(node)) return domains_.zones.size();
     if (is_member(node)) return lists_of_[node - first_member()].size() * machine_of(node - first_member()).size();
@@ -115,7 +120,7 @@ class Filling {
   std::size_t zone_of_slot(std::size_t node) const { return (node - lists_) % domains_.zones.size(); }
   const Domain& machine_of(std::size_t member) const { return domains_.machines[domains_.machine_of[member]]; }
   std::int64_t cost_of(std::size_t list, std::size_t member) const {
-    return 1 - std::ranges::count(present_[list], member);
+    return 1 - std::ranges::count(present_[list], member) + (slices_.contain(member, list) ? 0 : outside_cost_);
   }
 
   /// Up to the lower bound it costs nothing, and beyond it more than all places together.
@@ -163,6 +168,8 @@ class Filling {
   std::size_t lists_;
   const Domains& domains_;
   const FairBounds& fair_;
+  const Slices& slices_;
+  std::int64_t outside_cost_;
   std::int64_t optional_cost_;
   ShuffledRows zone_order_;
   ShuffledRows member_order_;
@@ -203,8 +210,8 @@ class Filler {
   static constexpr std::int64_t unreached = std::numeric_limits<std::int64_t>::max();
   static constexpr std::size_t dead_end = std::numeric_limits<std::size_t>::max();
   /// An arc is as long as its cost and, far behind that, 1: so no cycle is free, and the arcs of shortest paths make
-  /// none.
-  static constexpr std::int64_t cost_factor = std::int64_t{1} << 30;
+  /// none. A path has at most four arcs for each member.
+  static constexpr std::int64_t cost_factor = 16 * members_max;
   static std::int64_t length_of(std::int64_t cost) { return cost * cost_factor + 1; }
 
   /// Distances from the lists that miss something (Bellman, Ford: some arcs give a cost back).
@@ -259,8 +266,10 @@ class Filler {
       filling_.end_at(node);
       return true;
     }
-    const bool with_new =
-        filling_.is_slot(node) && untried_[{filling_.zone_of(node), distances_[node] + length_of(1)}] > 0;
+    const auto has_untried = [&](std::int64_t cost) {
+      return untried_[{filling_.zone_of(node), distances_[node] + length_of(cost)}] > 0;
+    };
+    const bool with_new = filling_.is_slot(node) && (has_untried(1) || has_untried(1 + filling_.outside_cost()));
     const std::size_t degree = filling_.degree(node, with_new);
     for (std::size_t& i = tried_[node]; i < degree; ++i) {
       const auto arc = filling_.arc(node, i);
@@ -299,12 +308,20 @@ bool within_bounds(const Lists& lists, const Domains& domains, const FairBounds&
   return std::ranges::equal(fair.loads, loads, &Bounds::contain);
 }
 
+bool within_slices(const Lists& lists, const Slices& slices) {
+  for (std::size_t list = 0; list < lists.size(); ++list)
+    for (const std::uint32_t member : lists[list])
+      if (!slices.contain(member, list)) return false;
+  return true;
+}
+
 }  // namespace
 
-Lists closest_lists(const Lists& present, const Domains& domains, const FairBounds& fair, std::uint32_t length) {
-  if (within_bounds(present, domains, fair, length)) return present;
+Lists closest_lists(const Lists& present, const Domains& domains, const FairBounds& fair, const Slices& slices,
+                    std::uint32_t length) {
+  if (within_bounds(present, domains, fair, length) && within_slices(present, slices)) return present;
   Random random(shuffling_seed);
-  Filling filling(present, domains, fair, length, random.fork());
+  Filling filling(present, domains, fair, slices, length, random.fork());
   Filler(filling, present.size(), length, random.fork()).run();
   return filling.lists();
 }

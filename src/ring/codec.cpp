@@ -4,6 +4,7 @@
 #include "base/byte_stream.hpp"
 #include "ring/lineage.hpp"
 #include "ring/ring.hpp"
+#include "ring/slices.hpp"
 
 namespace starling::ring {
 
@@ -11,7 +12,8 @@ namespace {
 
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
 /// The machine of each member follows, if any member names one. Format 4 always has the machines, and then the
-/// incarnations, the fences, the ancestors, has_moved and replicas_before. Format 5 differs only in its policy.
+/// incarnations, the fences, the ancestors, has_moved and replicas_before. Format 5 appends each member's slice, if any
+/// member has one.
 constexpr std::uint8_t format_without_policy = required_release(Upgrade::none).ring_format;
 constexpr std::uint8_t format_with_policy = Feature::policy.since.ring_format;
 constexpr std::size_t member_bytes_min = 8 + 1 + 1 + 1;
@@ -109,6 +111,15 @@ void read_history(ByteReader& in, RingParts& parts) {
   parts.has_moved = has_moved == 1;
 }
 
+void read_slices(ByteReader& in, std::vector<Member>& members) {
+  for (Member& member : members) {
+    const std::uint64_t slice = in.varint();
+    in.require(slice <= members_max);
+    member.slice = static_cast<std::uint32_t>(slice);
+  }
+  in.require(has_slices(members));
+}
+
 }  // namespace
 
 Bytes encode(const Ring& ring) {
@@ -138,6 +149,8 @@ Bytes encode(const Ring& ring) {
   if (names_machines(parts.members) || parts.policy.allows(Feature::incarnations))
     for (const Member& member : parts.members) out.sized_bytes(member.machine);
   if (parts.policy.allows(Feature::incarnations)) write_history(out, parts);
+  if (has_slices(parts.members))
+    for (const Member& member : parts.members) out.varint(member.slice);
   return std::move(out).take();
 }
 
@@ -168,6 +181,7 @@ Result<Ring> decode_ring(BytesView bytes) {
       in.require(names_machines(parts.members) || parts.policy.allows(Feature::incarnations));
     }
     if (parts.policy.allows(Feature::incarnations)) read_history(in, parts);
+    if (!in.finished()) read_slices(in, parts.members);
   }
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));

@@ -27,7 +27,8 @@ std::vector<std::size_t> index_by_member(std::span<const Domain> domains) {
 }  // namespace
 
 void sort_by_domain(std::span<Member> members) {
-  std::ranges::sort(members, {}, [](const Member& member) { return std::tie(member.zone, member.machine, member.id); });
+  std::ranges::sort(
+      members, {}, [](const Member& member) { return std::tie(member.zone, member.machine, member.slice, member.id); });
 }
 
 Domains::Domains(std::span<const Member> members, std::uint32_t length)

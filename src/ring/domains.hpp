@@ -16,7 +16,7 @@ struct Domain {
   std::size_t size() const { return end - first; }
 };
 
-/// Sorts by zone, machine and id.
+/// Sorts by zone, machine, slice and id.
 void sort_by_domain(std::span<Member> members);
 
 /// The two levels that placement obeys. A preference list spans as many zones as it can, and has at most one member of

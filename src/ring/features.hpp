@@ -131,6 +131,9 @@ struct Feature {
   static constexpr PeerFeature confirmed_reads{since("0.6.0")};
   /// The position of a watch names the history in which it is valid.
   static constexpr ClusterFeature watch_histories{since("0.6.0")};
+  /// The ring numbers the slices of a machine's nodes (ring/slices.hpp). An older planner would ignore them.
+  static constexpr ClusterFeature slices{
+      since("0.6.0"), {.message = "nodes can be regrouped only after 'kvcli cluster upgrade finish'"}};
   static constexpr ClusterFeature atomic_items{since("0.6.0"), {.subject = "atomic items"}};
   static constexpr ClusterFeature collection_listing{
       since("0.6.0"),

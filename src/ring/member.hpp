@@ -34,6 +34,8 @@ struct Member {
   Epoch fenced_at{};
   /// The last fence that led to an exclusion. Rows from before it may have been reclaimed without this member.
   Epoch stale_before{};
+  /// Orders the members of a machine (ring/slices.hpp). 0: not numbered.
+  std::uint32_t slice{};
 
   /// Returns whether tombstones and sweeps do not wait for this member.
   bool excluded() const { return fenced_at && fenced_at == stale_before; }

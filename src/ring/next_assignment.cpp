@@ -43,6 +43,7 @@ class Goal {
     goal.length_ = std::min(replicas != 0 ? replicas : ring.replicas(), static_cast<std::uint32_t>(goal.staying_));
     goal.domains_ = Domains(staying, goal.length_);
     goal.fair_ = fair_bounds(staying, goal.domains_, ring.partitions(), goal.length_);
+    goal.slices_ = Slices(staying, goal.domains_, ring.partitions(), goal.length_);
     return goal;
   }
 
@@ -92,7 +93,7 @@ class Goal {
   }
   Lists closest(Lists lists) const {
     for (List& list : lists) std::erase_if(list, [this](std::uint32_t member) { return !stays(member); });
-    return closest_lists(lists, domains_, fair_, length_);
+    return closest_lists(lists, domains_, fair_, slices_, length_);
   }
 
  private:
@@ -110,6 +111,7 @@ class Goal {
   std::uint32_t length_{};
   Domains domains_;
   FairBounds fair_;
+  Slices slices_;
 };
 
 /// Brings lists nearer to others, each by a place.

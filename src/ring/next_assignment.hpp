@@ -15,7 +15,7 @@ namespace starling::ring {
 /// Pure and deterministic, whatever the order of the members.
 ///
 /// What takes more is a series: asked again with each ring that it led to, this ends with the
-/// assignment that is there already, which keeps what plan() guarantees in 1 to 3 (zones, loads, and places).
+/// assignment that is there already, which keeps what plan() guarantees in 1 to 4 (zones, loads, places, slices).
 ///
 /// - The series moves as few places as any could: each step goes towards the closest of all
 ///   assignments that keep the guarantees (ring/closest.hpp), and so the rest is never more than it was.

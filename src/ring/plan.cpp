@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "ring/closest.hpp"
 #include "ring/layout.hpp"
 
 namespace starling::ring {
@@ -33,6 +34,8 @@ Result<std::vector<PreferenceList>> plan(std::vector<Member> members, std::uint3
   Lists lists = lay_out(loads, partitions);
   Random random(plan_seed);
   mix(lists, domains, loads, random);
+  lists = closest_lists(lists, domains, fair_bounds(sorted, domains, partitions, length),
+                        Slices(sorted, domains, partitions, length), length);
   balance_places(lists, sorted.size());
 
   std::vector<PreferenceList> assignment;

@@ -21,7 +21,8 @@ namespace starling::ring {
 ///    list. The others share the rest by weight.
 /// 3. A member is first in one N-th of its lists, rounded up or down, and so for every other place.
 ///    (First places are who coordinates, second places who takes over.)
-/// 4. Apart from that the lists are mixed, so that what one member leaves behind falls to many.
+/// 4. Members with numbered slices get partitions from these, and so have few partners (ring/slices.hpp).
+/// 5. Apart from that the lists are mixed, so that what one member leaves behind falls to many.
 ///
 /// `invalid` for an empty set, repeated ids, zero weights, or bounds exceeded.
 Result<std::vector<PreferenceList>> plan(std::vector<Member> members, std::uint32_t partitions, std::uint32_t replicas);

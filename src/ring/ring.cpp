@@ -10,6 +10,7 @@
 #include "base/ensure.hpp"
 #include "format/item.hpp"
 #include "ring/lineage.hpp"
+#include "ring/slices.hpp"
 
 namespace starling::ring {
 
@@ -76,6 +77,8 @@ Result<Ring> Ring::make(RingParts parts) {
   if (!members) return std::unexpected(members.error());
   if (!parts.policy.allows(Feature::machines) && names_machines(*members))
     return fail(ErrorCode::invalid, "a ring names no machines until the upgrade is finished");
+  if (!parts.policy.allows(Feature::slices) && has_slices(*members))
+    return std::unexpected(refusal_of(Feature::slices));
 
   Ring ring;
   ring.cluster_ = parts.cluster;

@@ -6,6 +6,7 @@
 
 #include "ring/plan.hpp"
 #include "ring/skew.hpp"
+#include "ring/slices.hpp"
 #include "topology/imbalance.hpp"
 
 namespace starling::topology {
@@ -106,6 +107,7 @@ Result<ring::Ring> Founder::plan_ring() const {
   }
   if (oldest < ring::Feature::machines.since.protocol)  // The status reports machines that the ring lacks.
     for (ring::Member& member : members) member.machine.clear();
+  if (oldest >= ring::Feature::slices.since.protocol) ring::number_slices(members);
   const auto suitable = ring::partitions_for(std::max(expected_nodes_, members.size()), config_.replicas);
   auto assignment = ring::plan(members, config_.partitions.value_or(suitable), config_.replicas);
   if (!assignment) return std::unexpected(std::move(assignment.error()));

@@ -135,9 +135,13 @@ void Founding::on_message(NodeId from, const wire::JoinAsk& ask, Instant now, po
 
 void Founding::on_message(NodeId from, const wire::FoundingProbeReply& reply, Instant now, port::Outbox& out) {
   if (!reply.cluster)
-    on_unfounded(
-        {.node = reply.node, .name = reply.name, .zone = {}, .peer = reply.peer, .installation = reply.installation},
-        now);
+    on_unfounded({.node = reply.node,
+                  .name = reply.name,
+                  .zone = {},
+                  .peer = reply.peer,
+                  .machine = reply.machine,
+                  .installation = reply.installation},
+                 now);
   if (founder_) founder_->on_probe_reply(from, reply, now, out);
   if (seed_poll_) seed_poll_->on_reply(reply);
   if (seed_check_) seed_check_->on_reply(reply);

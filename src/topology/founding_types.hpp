@@ -35,6 +35,7 @@ struct FoundingConfig {
   bool takes_over{};
   std::optional<wire::Usage> usage{};
   std::string installation{};
+  std::uint32_t node_count{1};  ///< as in wire::JoinAsk
 };
 
 /// Returns why two nodes cannot be in one cluster.

@@ -7,6 +7,7 @@
 
 #include "ring/change.hpp"
 #include "ring/next_assignment.hpp"
+#include "ring/slices.hpp"
 
 namespace starling::topology {
 
@@ -40,6 +41,14 @@ bool can_swap(const std::vector<ring::Member>& members, NodeId gone, NodeId come
   return beside(*std::ranges::find(members, gone, &ring::Member::id)) || std::ranges::none_of(members, beside);
 }
 
+/// Numbers the slices, unless that would regroup the present members without an order.
+void assign_slices(const ring::Ring& ring, const Intent& intent, std::vector<ring::Member>& members) {
+  if (!ring.policy().allows(ring::Feature::slices) || (ring::is_ungrouped(members) && !intent.regroup)) return;
+  if (intent.swap)
+    std::ranges::find(members, intent.come.front().id, &ring::Member::id)->slice = ring.find(intent.go.front())->slice;
+  ring::number_slices(members, ring.parts().present);
+}
+
 }  // namespace
 
 Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const Intent& intent) {
@@ -62,6 +71,7 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
     return fail(ErrorCode::invalid, "that would leave no member: the last one must keep the data");
   if (!ring.policy().allows(ring::Feature::machines))
     for (ring::Member& member : members) member.machine.clear();
+  assign_slices(ring, intent, members);
   return members;
 }
 
@@ -109,6 +119,7 @@ bool fulfils(const ring::Ring& ring, const Intent& intent) {
     const ring::Member* member = ring.find(labels.id);
     return member == nullptr || *member == with_labels(*member, labels);
   };
+  if (intent.regroup && ring::is_ungrouped(ring.members())) return false;
   if (intent.replicas != 0) return ring.replicas() == intent.replicas;
   if (intent.come.empty() && intent.go.empty()) return std::ranges::all_of(intent.relabelled, is_recorded);
   return std::ranges::all_of(intent.come, has_come) && std::ranges::all_of(intent.go, has_gone);

@@ -19,8 +19,9 @@ struct Intent {
   std::string older{};  ///< the name of one that comes and cannot decode the ring; empty if there is none
   std::vector<ring::Member> relabelled{};  ///< members with their new zone, machine and weight
   std::uint32_t replicas{};                ///< the new replica count, or 0
+  bool regroup{};                          ///< numbers the slices of an ungrouped ring (ring/slices.hpp)
 
-  bool empty() const { return come.empty() && go.empty() && relabelled.empty() && replicas == 0; }
+  bool empty() const { return come.empty() && go.empty() && relabelled.empty() && replicas == 0 && !regroup; }
 };
 
 /// Returns why a node of an older release cannot join, and the remedy.

@@ -78,7 +78,8 @@ void Joiner::ask_everybody(Instant now, port::Outbox& out) {
                           .announces_name = config_.announces_name,
                           .usage = config_.usage,
                           .takes_over = config_.takes_over,
-                          .installation = config_.installation};
+                          .installation = config_.installation,
+                          .node_count = config_.node_count};
   for (const Address& seed : seeds_)
     if (seed != config_.peer) out.send(seed, ask);
   for (const Address& member : next_members())

@@ -29,7 +29,8 @@ void Joiners::on_message(NodeId from, const wire::JoinAsk& ask, const ring::Ring
     return out.send(from, welcome(ring, cluster, contacts, installation_));
   }
   if (asked_.size() < ring::members_max || asked_.contains(from)) {
-    if (asked_.insert_or_assign(from, Asked{ask, now}).second && !may_join(ask, ring))
+    const Instant since = asked_.contains(from) ? asking_since(from) : now;
+    if (asked_.insert_or_assign(from, Asked{ask, now, since}).second && !may_join(ask, ring))
       out.notice(port::NoticeKind::join_refused, port::Severity::warning, from, too_old_to_join(ask.name));
   }
   out.send(

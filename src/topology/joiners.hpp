@@ -34,11 +34,14 @@ class Joiners {
   /// Those that still ask and are not in the ring, by id. Who asks to join `at_once` may come with the next
   /// change; the others wait for an operator.
   std::vector<wire::JoinAsk> waiting(const ring::Ring& ring, Instant now) const;
+  /// Returns when a waiting node began to ask.
+  Instant asking_since(NodeId node) const { return asked_.at(node).since; }
 
  private:
   struct Asked {
     wire::JoinAsk ask;
     Instant at;
+    Instant since;
   };
 
   static constexpr Duration forgotten_after = 10s;
