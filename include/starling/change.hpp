@@ -26,10 +26,13 @@ struct Change {
     /// Takes no nodes. ChangeReport::may_be_lost of a dry run states the risk.
     recover,
     replicas,  ///< the replica count becomes `Change::replicas`; takes no nodes
+    regroup,   ///< nodes that share machines get few replication partners; takes no nodes
   };
   Kind kind{};
-  std::vector<std::string> nodes{};  ///< each by its name, its id, or the host:port of its peer address
-  bool dry_run{};                    ///< only tell what it would move
+  /// Each by its name, its id, or the host:port of its peer address. A join, leave or remove also takes machines, as
+  /// "NAME" or "machine:NAME".
+  std::vector<std::string> nodes{};
+  bool dry_run{};  ///< only tell what it would move
   /// Of a remove, after a majority of the members is lost: those that are left go on as a cluster of
   /// their own. ChangeReport::may_be_lost of a dry run says at what price.
   bool force{};
@@ -108,6 +111,9 @@ struct ChangeReport {
   /// behind a network that is cut, and would end.
   std::vector<std::string> alive_lately{};
   std::vector<std::string> warnings{};  ///< what may not have been meant, in sentences
+  /// The most nodes with which one node shares partitions. Set if a machine has several members.
+  std::optional<std::uint32_t> partners_before{};
+  std::optional<std::uint32_t> partners_after{};
 
   using Bindings = BoundMembers<&ChangeReport::epoch, &ChangeReport::moving, &ChangeReport::moves_least,
                                 &ChangeReport::further_changes, &ChangeReport::zones_before, &ChangeReport::zones_after,

@@ -243,8 +243,8 @@ class Client {
   /// Begins a change of who owns what, and returns once it has begun; status() tells how far it has
   /// come. It is asked for once: where that ends in doubt, status() tells if it has begun.
   Result<ChangeReport> change(const Change& change);
-  /// Tells whether every key keeps its quorum without these nodes, or with `allow_outage` whether all other members are
-  /// healthy. It reserves nothing: two callers can both hear that their stop is safe.
+  /// Tells whether every key keeps its quorum without these nodes or machines, or with `allow_outage` whether all other
+  /// members are healthy. It reserves nothing: two callers can both hear that their stop is safe.
   Result<StopVerdict> can_stop(std::span<const std::string> nodes, bool allow_outage = false);
   /// Takes one step towards a cluster of exactly these nodes. Repeat it until the state is "reconciled".
   Result<ReconcileReport> reconcile(std::span<const std::string> nodes, const ReconcileOptions& options = {});

@@ -162,6 +162,7 @@ constexpr const protocol::Method& method_of(api::Change::Kind kind) {
     case api::Change::Kind::replace: return protocol::method("cluster.replace");
     case api::Change::Kind::abort: return protocol::method("cluster.abort");
     case api::Change::Kind::relabel: return protocol::method("cluster.relabel");
+    case api::Change::Kind::regroup: return protocol::method("cluster.regroup");
     case api::Change::Kind::recover: return protocol::method("cluster.recover");
     case api::Change::Kind::replicas: return protocol::method("cluster.replicas");
     case api::Change::Kind::rebalance: break;

@@ -25,7 +25,7 @@ inline constexpr Option expected_nodes{.name = "expected_nodes", .type = Type::n
     .help = "How large the cluster will grow; decides the number of partitions", .min = 1, .max = members_max,
     .flag = "--expected-nodes"};
 inline constexpr Option nodes{.name = "nodes", .type = Type::one_or_list, .since = "0.1.0",
-    .help = "Nodes, by name, id or peer address", .max = members_max, .noun = "the nodes"};
+    .help = "Nodes, by name, id or peer address, or whole machines", .max = members_max, .noun = "the nodes"};
 inline constexpr Option old_node{.name = "old", .type = Type::bytes, .since = "0.1.0", .help = "The member to replace"};
 inline constexpr Option new_node{.name = "new", .type = Type::bytes, .since = "0.1.0",
     .help = "The node that takes its place"};
@@ -95,6 +95,10 @@ inline constexpr Method cluster_methods[]{
    .target = Target::node, .help = "Apply the members' new zones, machines and weights",
    .options = {&skip_checks, &dry_run, &timeout_ms}, .result = "Change",
    .routes = {json_post("/v1/cluster/relabel")}},
+  {.name = "cluster.regroup", .since = "0.6.0", .permission = Permission::admin, .effect = Effect::once,
+   .target = Target::node, .help = "Give nodes that share machines few replication partners",
+   .options = {&skip_checks, &dry_run, &timeout_ms}, .result = "Change",
+   .routes = {json_post("/v1/cluster/regroup")}, .strict = true},
   {.name = "cluster.replicas", .since = "0.5.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::node, .help = "Change the replica count", .parameters = {&replica_count},
    .options = {&skip_checks, &dry_run, &timeout_ms}, .result = "Change",

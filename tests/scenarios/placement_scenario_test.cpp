@@ -2,6 +2,7 @@
 #include <set>
 
 #include "changing.hpp"
+#include "ring/balance.hpp"
 #include "sim/settling.hpp"
 #include "sim/world/rings.hpp"
 
@@ -42,6 +43,36 @@ struct Placed : Changing {
     world.run_for(20s);
     return host;
   }
+  /// Starts one of the `count` nodes of machine "new".
+  void start_one_of(std::uint32_t count, const std::string& node_name, bool at_once = true) {
+    Host& host = world.add_host({world.host(0).peer()});
+    watch(host);
+    host.label("", "new");
+    host.config().name = node_name;
+    host.config().node_count = count;
+    host.config().join_at_once = at_once;
+    host.start();
+    world.run_for(3s);
+  }
+
+  /// Returns the refusal, message or warnings with which the first node answers.
+  std::string say(auto request, const std::vector<std::string>& words) {
+    for (const std::string& word : words) request.nodes.push_back({word, {}});
+    const auto reply = world.ask(0, std::move(request)).value();
+    if (const auto* failure = std::get_if<port::Failure>(&reply)) return "refused: " + failure->error.message;
+    if (const auto* step = std::get_if<port::ReconcileReply>(&reply)) return step->message;
+    if (const auto* verdict = std::get_if<port::CanStopReply>(&reply)) return verdict->reason;
+    std::string warnings;
+    for (const auto& warning : std::get<port::ChangeReply>(reply).warnings)
+      if (!warning.contains("limit the balance")) warnings += warning;
+    return warnings;
+  }
+  std::string say(Kind kind, const std::vector<std::string>& words) {
+    return say(port::ChangeRequest{.kind = kind}, words);
+  }
+  std::string why_not_stop(const std::vector<std::string>& words) { return say(port::CanStopRequest{}, words); }
+  std::uint32_t partners() { return ring::most_partners(ring().parts().present); }
+
   void restart(HostIndex host) {
     world.host(host).kill();
     world.host(host).start();
@@ -144,4 +175,102 @@ TEST_CASE("an automatic join into a zone of its own is held") {
     scene.order(0, Kind::leave, {7});
     CHECK(scene.status().contains("problem: the load is skewed: node 'n6'"));
   }
+}
+
+TEST_CASE("an upgraded cluster keeps its partners until it is regrouped") {
+  node::Config older = Scene::small_node();
+  older.speaks = ring::Feature::slices.since.protocol - 1;
+  Placed scene({.hosts = 6, .machines = 3, .node = older});
+  const auto before = scene.ring().parts().present;
+  for (HostIndex host = 0; host < 6; ++host) {
+    scene.world.host(host).pin_newest_release();
+    scene.restart(host);
+  }
+  CHECK(scene.say(Kind::regroup, {}).contains("upgrade finish"));
+  scene.world.ask(0, port::PolicyRequest{.change = {.kind = ring::PolicyChange::Kind::finish_upgrade}, .timeout = {}});
+  const auto plan = scene.world.ask(0, port::ChangeRequest{.kind = Kind::regroup, .dry_run = true}).value();
+  CHECK(std::get<port::ChangeReply>(plan).partners_before == 4U);
+  CHECK(std::get<port::ChangeReply>(plan).partners_after == 2U);
+  scene.settle();
+  CHECK(scene.ring().parts().present == before);
+  CHECK(scene.status().contains("cluster regroup"));
+
+  scene.order(0, Kind::regroup, {});
+  scene.settle();
+  CHECK(scene.partners() == 2);
+  CHECK_FALSE(scene.status().contains("cluster regroup"));
+  const Epoch regrouped = scene.ring().epoch();
+  scene.order(0, Kind::regroup, {});
+  CHECK(scene.ring().epoch() == regrouped);
+  for (std::size_t key = 0; key < key_count; ++key) CHECK(scene.get(0, key).outcome == Outcome::done);
+  scene.check_promises();
+}
+
+TEST_CASE("the nodes of a machine join in one change, although they start seconds apart") {
+  Placed scene({.hosts = 6, .machines = 3, .node = Scene::small_node()});
+  CHECK(scene.partners() == 2);
+  const Epoch before = scene.ring().epoch();
+  const auto join_by = [&](Kind kind, const std::vector<std::string>& words) {
+    scene.start_one_of(2, "new", false);
+    CHECK(scene.say(kind, words).contains("still starting"));
+    scene.start_one_of(2, "new.2", false);
+    CHECK_FALSE(scene.say(kind, words).contains("refused"));
+  };
+  SUBCASE("automatically") {
+    scene.start_one_of(2, "new");
+    scene.start_one_of(2, "new.2");
+  }
+  SUBCASE("without one that never starts") {
+    scene.start_one_of(3, "new");
+    scene.start_one_of(3, "new.2");
+    scene.world.run_for(10s);
+  }
+  SUBCASE("by a join") { join_by(Kind::join, {"new"}); }
+  SUBCASE("by reconciling nodes") { join_by(Kind::reconcile, {"m0", "m1", "n2", "n5", "new", "new.2"}); }
+  SUBCASE("by reconciling machines") { join_by(Kind::reconcile, {"m0", "m1", "m2", "machine:new"}); }
+  scene.settle();
+  CHECK(scene.ring().members().size() == 8);
+  CHECK(scene.ring().epoch().value == before.value + 3);
+  CHECK(scene.partners() == 3);
+}
+
+TEST_CASE("commands and the status know machines by name") {
+  Placed scene({.hosts = 8, .machines = 4, .node = Scene::small_node()});
+  CHECK(scene.why_not_stop({"m1"}) == "");
+  CHECK(scene.why_not_stop({"m1", "machine:m2"}).contains("would lack a quorum"));
+  CHECK(scene.why_not_stop({"machine:m9"}).starts_with("refused: no node has node.machine"));
+  CHECK(scene.say(Kind::remove, {"m1"}).starts_with("refused: no member on machine 'm1' is down"));
+
+  SUBCASE("one leaves") { CHECK(scene.say(Kind::leave, {"m1"}) == ""); }
+  SUBCASE("one is lost") {
+    scene.world.retire(1);
+    scene.world.run_for(30s);
+    CHECK(scene.why_not_stop({"m2"}).contains("node 'n1' is unreachable"));
+    CHECK(scene.say(Kind::leave, {"m1"}).contains("without node 'n1'"));
+    CHECK(scene.say(port::ChangeRequest{.kind = Kind::remove, .dry_run = true}, {"m1"}).contains("keeps node 'n5'"));
+    CHECK_FALSE(scene.status().contains("machine 'm1'"));
+    scene.world.retire(5);
+    scene.world.run_for(30s);
+    CHECK(scene.status().contains("machine 'm1' is down, with its nodes n1 and n5"));
+    CHECK_FALSE(scene.status().contains("node 'n5'"));
+    CHECK(scene.say(Kind::remove, {"m1"}) == "");
+  }
+  scene.settle();
+  CHECK(scene.ring().members().size() == 6);
+  CHECK(scene.partners() == 2);
+  scene.check_promises();
+}
+
+TEST_CASE("a name that a node shares with its machine never makes a stop look safe, or removes more than the node") {
+  Placed scene({.hosts = 4, .machines = 2, .node = Scene::small_node()});
+  std::string first = "new";
+  SUBCASE("its name") {}
+  SUBCASE("a host name means the machine") { first = "new-4701"; }
+  scene.start_one_of(2, first);
+  scene.start_one_of(2, first + ".2");
+  scene.settle();
+  for (const char* other : {"n0", "n2"}) CHECK(scene.why_not_stop({"new", other}) != "");
+  CHECK(scene.say(Kind::leave, {"new"}).contains("write 'machine:new'") == (first == "new"));
+  scene.settle();
+  CHECK(scene.ring().members().size() == (first == "new" ? 5 : 4));
 }

@@ -55,6 +55,15 @@ class Placement(harness.SystemTest):
             self.assertCountEqual([ring["members"][owner]["machine"] for owner in owners], "abc")
         self.assertRegex(self.cli("ring"), r"MACHINE\nn0 .* a\n")
 
+    def test_commands_take_a_machine(self) -> None:
+        self.found([{"node__machine": machine, "cluster__partitions": 32} for machine in "abcdabcd"])
+        self.assertIn("Safe", self.cli("cluster", "can-stop", "d", "--wait"))
+        self.assertRegex(self.cli("status"), r"\nd +2 of 2 +n3, n7\n")
+        self.assertIn("Partners per node, at most: 3 now, 2 afterwards", self.cli("cluster", "plan", "--leave", "d"))
+        self.cli("cluster", "leave", "machine:d", "--wait")
+        self.assertCountEqual([member["machine"] for member in self.ring()["members"]], "abcabc")
+        self.assertIn("nothing moves", self.cli("cluster", "regroup"))
+
     def test_nodes_divide_the_memory(self) -> None:
         limits = []
         for count in (1, 4):

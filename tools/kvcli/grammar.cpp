@@ -147,6 +147,7 @@ constexpr std::pair<std::string_view, std::string_view> command_examples[]{
     {"cluster remove", "cluster remove node3 --wait"},
     {"cluster replace", "cluster replace node3 node4 --wait"},
     {"cluster relabel", "cluster relabel --dry-run"},
+    {"cluster regroup", "cluster regroup --dry-run"},
     {"cluster replicas", "cluster replicas 5 --dry-run"},
     {"cluster abort", "cluster abort --wait"},
     {"cluster recover", "cluster recover --dry-run"},

@@ -9,9 +9,11 @@
 #include "admin/plan/change_reply.hpp"
 #include "admin/plan/change_warnings.hpp"
 #include "admin/plan/forced_removal.hpp"
+#include "admin/plan/machine_changes.hpp"
 #include "admin/plan/placement.hpp"
 #include "health/judge/agreement.hpp"
 #include "membership/node_names.hpp"
+#include "ring/slices.hpp"
 
 namespace starling::admin {
 
@@ -34,9 +36,19 @@ std::vector<membership::Named> nameable(const health::Roster& roster, const ring
   return membership::everybody(roster.membership.members(), roster.joiners.waiting(ring, now));
 }
 
+/// Returns an empty intent if there is nothing to regroup.
+Result<topology::Intent> regrouping(const health::Roster& roster) {
+  if (auto allowed = ring::check_upgraded(roster.ring().policy(), ring::Feature::slices); !allowed)
+    return std::unexpected(std::move(allowed.error()));
+  auto machines = new_machines(roster);
+  const bool regroup = !machines.empty() || ring::is_ungrouped(roster.ring().members());
+  return topology::Intent{.come = {}, .go = {}, .relabelled = std::move(machines), .regroup = regroup};
+}
+
 /// What the request means; nothing where a node has to be invited first.
 Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, const port::ChangeRequest& request,
                                                   Instant now) {
+  if (request.kind == Kind::regroup) return regrouping(roster);
   const auto joiners = roster.waiting(now);
   const auto known = membership::everybody(roster.membership.members(), joiners);
   topology::Intent intent{.come = {}, .go = {}, .swap = request.kind == Kind::replace, .replicas = request.replicas};
@@ -47,6 +59,8 @@ Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, 
       if (comes(request.kind, place)) return std::ranges::count(joiners, one, &wire::JoinAsk::node) > 0;
       return roster.ring().find(one) != nullptr && (request.kind != Kind::remove || !roster.membership.reachable(one));
     });
+    const bool is_repeated = node && std::ranges::count(intent.come, *node, &ring::Member::id) != 0;
+    if (is_repeated) continue;  // by its own name, and by its machine's
     if (!comes(request.kind, place)) {
       if (!node) return std::unexpected(node.error());
       intent.go.push_back(*node);
@@ -120,6 +134,7 @@ void ChangeRequests::dry_run(const Asked& asked, const topology::Intent& intent,
   auto reply =
       change_reply(ring, topology::forecast(ring, *begun, away), nameable(roster_, ring, view.now), partition_bytes_);
   reply.epoch = ring.epoch();
+  prepend_warnings(reply, asked.warnings);
   prepend_warnings(reply, warnings_on(roster_, asked.request.kind, intent));
   if (const auto hold = hold_on(roster_, asked.request, intent, view.now)) prepend_warnings(reply, {*hold});
   if (const auto safe = intent.empty() ? Result<>() : check_of(intent)(*begun, view.now); !safe)
@@ -175,6 +190,9 @@ void ChangeRequests::on_stored(port::Ticket ticket, const Result<storage::Answer
 }
 
 void ChangeRequests::begin(Asked asked, const port::View& view, port::Outbox& out) {
+  auto warnings = expand_machines(roster_, asked.request, view.now);
+  if (!warnings) return refuse(asked.client, std::move(warnings.error()), out);
+  asked.warnings = *std::move(warnings);
   if (asked.request.force) return force(asked, view, out);
   if (asked.request.kind == Kind::reconcile)
     return reconciler_.step(asked.client, asked.request, partition_size(), view, out);
@@ -193,6 +211,7 @@ void ChangeRequests::force(const Asked& asked, const port::View& view, port::Out
   if (!ring) return refuse(asked.client, ring.error(), out);
   auto reply = forced_reply(view.ring, *ring, nameable(roster_, view.ring, view.now), partition_bytes_);
   reply.epoch = view.ring.epoch();
+  prepend_warnings(reply, asked.warnings);
   const auto alive = alive_lately(roster_, *gone, view.now);
   reply.may_be_lost = price_of(roster_, obstacles);
   if (!gone->empty())
@@ -213,17 +232,18 @@ bool ChangeRequests::attend(const Asked& asked, const port::View& view, port::Ou
   auto possible = intent ? check_presence(roster_, asked.request, **intent) : std::unexpected(intent.error());
   const bool is_checked = !asked.request.skip_checks && !asked.request.dry_run;
   if (possible && is_checked) possible = check_of(**intent).check_intent(view.now);
+  const bool is_repeatable = asked.request.kind == Kind::relabel || asked.request.kind == Kind::regroup;
   if (!possible) {
     refuse(asked.client, std::move(possible.error()), out);
-  } else if (asked.request.dry_run || (asked.request.kind == Kind::relabel && (*intent)->empty())) {
+  } else if (asked.request.dry_run || (is_repeatable && (*intent)->empty())) {
     dry_run(asked, **intent, view, out);
   } else if ((*intent)->empty()) {
     refuse(asked.client, {ErrorCode::invalid, "an unbalanced ring is rebalanced automatically"}, out);
   } else if (auto hold = hold_on(roster_, asked.request, **intent, view.now)) {
     refuse(asked.client, {ErrorCode::invalid, *std::move(hold)}, out);
   } else {
-    if (auto warnings = warnings_on(roster_, asked.request.kind, **intent); !warnings.empty())
-      warnings_[asked.client] = std::move(warnings);
+    auto& warnings = warnings_[asked.client] = warnings_on(roster_, asked.request.kind, **intent);
+    warnings.insert(warnings.end(), asked.warnings.begin(), asked.warnings.end());
     changes_.conductor().change(asked.client, **intent, asked.deadline, changes_.situation(view), out,
                                 is_checked ? check_of(**intent) : topology::OrderCheck(), asked.request.requester);
   }

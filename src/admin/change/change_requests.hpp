@@ -46,6 +46,7 @@ class ChangeRequests {
     port::ChangeRequest request;
     Instant deadline;
     Instant received{};
+    std::vector<std::string> warnings{};  ///< about the machines that it names
   };
 
   void begin(Asked asked, const port::View& view, port::Outbox& out);

@@ -5,10 +5,12 @@
 #include <algorithm>
 
 #include "admin/change/change_status.hpp"
+#include "admin/plan/machine_changes.hpp"
 #include "admin/plan/placement.hpp"
 #include "admin/plan/takeover.hpp"
 #include "base/ensure.hpp"
 #include "health/judge/agreement.hpp"
+#include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
 #include "ring/balance.hpp"
 
@@ -21,22 +23,17 @@ class Planner {
   Planner(const health::Roster& roster, const RingChanges& changes, const port::ChangeRequest& request,
           PartitionSize size, Instant now)
       : roster_(roster), changes_(changes), ring_(roster.ring()), request_(request), size_(size), now_(now) {
-    std::set<NodeId> wanted;
     const auto known = membership::everybody(roster.membership.members(), joiners_);
+    const health::Machines machines(roster, now);
     for (const port::NodeName& name : request.nodes) {
-      const std::vector<NodeId> meant = find_nodes(name, known);
-      const auto joiner = std::ranges::find_first_of(joiners_, meant, {}, &wire::JoinAsk::node);
-      for (const NodeId node : meant)
-        if (!wanted.insert(node).second) named_twice_ = name.words;
-      // A joiner with the name of a member takes over from it, which needs no order.
-      if (std::ranges::any_of(meant, [&](NodeId node) { return ring_.find(node) != nullptr; })) continue;
-      if (joiner != joiners_.end() && topology::may_join(*joiner, ring_))
-        candidates_.insert(joiner->node);
+      const auto machine = machines.find(name);
+      if (!machine || machine->is_node_name || machine->nodes.empty())
+        want(name, find_nodes(name, known));
       else
-        missing_.push_back("'" + name.words + "'");
+        for (const NodeId node : machine->nodes) want(name, {node});
     }
     for (const ring::Member& member : ring_.members())
-      if (!wanted.contains(member.id) && !request.keep_surplus)
+      if (!wanted_.contains(member.id) && !request.keep_surplus)
         (roster.membership.reachable(member.id) ? surplus_ : surplus_down_).push_back(member.id);
   }
 
@@ -56,6 +53,19 @@ class Planner {
 
   static ReconcileStep waiting(std::string why) { return {{State::waiting, std::move(why)}}; }
   static ReconcileStep blocked(std::string why) { return {{State::blocked, std::move(why)}}; }
+
+  /// Records one wanted node. `meant` has several ids if the node has had several data directories.
+  void want(const port::NodeName& name, const std::vector<NodeId>& meant) {
+    for (const NodeId node : meant)
+      if (!wanted_.insert(node).second) named_twice_ = name.words;
+    // A joiner with the name of a member takes over from it, which needs no order.
+    if (std::ranges::any_of(meant, [&](NodeId node) { return ring_.find(node) != nullptr; })) return;
+    const auto joiner = std::ranges::find_first_of(joiners_, meant, {}, &wire::JoinAsk::node);
+    if (joiner != joiners_.end() && topology::may_join(*joiner, ring_))
+      candidates_.insert(joiner->node);
+    else
+      missing_.push_back("'" + name.words + "'");
+  }
 
   std::string names(const auto& nodes) const {
     std::vector<std::string> all;
@@ -126,8 +136,13 @@ class Planner {
       return waiting(takeover.successor.name + " has an empty data directory, and takes over its former place");
     }
     topology::Intent intent;
-    for (const wire::JoinAsk& ask : joiners_)
-      if (candidates_.contains(ask.node)) intent.come.push_back(member_of(ask));
+    const auto starting = starting_machines(roster_, now_);
+    for (const wire::JoinAsk& ask : joiners_) {
+      if (!candidates_.contains(ask.node)) continue;
+      if (starting.contains(ask.machine)) return waiting(still_starting(ask.machine));
+      intent.come.push_back(member_of(ask));
+    }
+    if (!intent.empty()) intent.relabelled = new_machines(roster_);
     const auto held = held_joins(roster_, intent, now_);
     if (!intent.empty() && held.empty()) return begin(std::move(intent), announce("add " + names(candidates_)));
     if (!missing_.empty())
@@ -201,6 +216,7 @@ class Planner {
   PartitionSize size_;
   Instant now_;
   std::vector<wire::JoinAsk> joiners_ = roster_.waiting(now_);
+  std::set<NodeId> wanted_;
   std::set<NodeId> candidates_;       ///< wanted, and asking to join
   std::vector<std::string> missing_;  ///< wanted, and neither members nor asking
   std::string named_twice_;

@@ -6,6 +6,7 @@
 
 #include "admin/change/change_status.hpp"
 #include "admin/change/reconcile_plan.hpp"
+#include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
 
 namespace starling::admin {
@@ -66,7 +67,15 @@ Result<std::vector<Address>> founding_peers(const topology::Founding& founding, 
                                             const port::ChangeRequest& request, Instant now) {
   const auto known = membership::everybody({self}, founding.unfounded(now));
   std::vector<Address> peers;
+  const auto add = [&](NodeId node) {
+    peers.push_back(std::ranges::find(known, node, &membership::Named::node)->peer);
+  };
+  const health::Machines machines(self, founding.unfounded(now));
   for (const port::NodeName& name : request.nodes) {
+    if (const auto machine = machines.find(name); machine && !machine->is_node_name && !machine->nodes.empty()) {
+      std::ranges::for_each(machine->nodes, add);
+      continue;
+    }
     const auto node = find_node(name, known);
     if (!node && node.error().code == ErrorCode::invalid) return std::unexpected(node.error());
     if (!node)
@@ -75,7 +84,7 @@ Result<std::vector<Address>> founding_peers(const topology::Founding& founding, 
           fmt::format("a cluster is created once all its nodes have answered that they are in none, and no node "
                       "called '{}' has: check that it runs, with the others as seeds and the same cluster.installation",
                       name.words));
-    peers.push_back(std::ranges::find(known, *node, &membership::Named::node)->peer);
+    add(*node);
   }
   if (std::ranges::count(peers, self.peer) == 0)
     return fail(ErrorCode::invalid, "this node is in no cluster, and is not among the named nodes");

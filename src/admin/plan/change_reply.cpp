@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "ring/balance.hpp"
+#include "ring/slices.hpp"
 #include "topology/imbalance.hpp"
 
 namespace starling::admin {
@@ -77,6 +78,10 @@ port::ChangeReply change_reply(const ring::Ring& before, const topology::Forecas
                           .moves = moves_between(before, forecast.last, partition_bytes),
                           .loads = loads_of(before, forecast.begun, forecast.last, known)};
   for (const auto& move : reply.moves) reply.moving += move.partitions;
+  if (ring::has_shared_machine(forecast.last.members())) {
+    reply.partners_before = ring::most_partners(before.parts().present);
+    reply.partners_after = ring::most_partners(forecast.last.parts().present);
+  }
   const auto name = [&](NodeId node) {
     const auto named = std::ranges::find(known, node, &membership::Named::node);
     return named == known.end() || named->name.empty() ? to_string(node) : named->name;

@@ -43,7 +43,7 @@ Result<std::vector<NodeId>> gone_for_good(const health::Roster& roster, std::spa
   for (const auto& name : names) {
     const auto node = find_node(name, known, [&](NodeId one) { return roster.ring().find(one) != nullptr; });
     if (!node) return std::unexpected(node.error());
-    gone.push_back(*node);
+    if (std::ranges::count(gone, *node) == 0) gone.push_back(*node);
   }
   return gone;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/plan/machine_changes.hpp"
 #include "admin/plan/takeover.hpp"
 #include "membership/node_names.hpp"
 
@@ -16,9 +17,10 @@ topology::Intent join_of_waiting(const health::Roster& roster, Joins joins, Inst
   topology::Intent intent;
   std::set<NodeId> successors;
   for (const Takeover& takeover : takeovers(roster, now)) successors.insert(takeover.successor.node);
+  const auto starting = starting_machines(roster, now);
   for (const auto& ask : roster.waiting(now))
     if ((ask.at_once || joins == Joins::all) && topology::may_join(ask, roster.ring()) &&
-        !successors.contains(ask.node))
+        !successors.contains(ask.node) && !starting.contains(ask.machine))
       intent.come.push_back(member_of(ask));
   if (!intent.come.empty()) intent.relabelled = new_machines(roster);
   return intent;

@@ -8,6 +8,8 @@
 
 #include "admin/plan/placement.hpp"
 #include "membership/node_names.hpp"
+#include "ring/balance.hpp"
+#include "ring/slices.hpp"
 
 namespace starling::admin {
 
@@ -76,6 +78,22 @@ std::optional<std::string> zone_loss_warning(const ring::Ring& ring) {
   return std::nullopt;
 }
 
+std::optional<std::string> regroup_warning(const ring::Ring& ring) {
+  if (!ring.settled() || !ring.policy().allows(ring::Feature::slices) || !ring::is_ungrouped(ring.members()))
+    return std::nullopt;
+  // Slices gain nothing with fewer machines than replicas, or beside machines of one node.
+  std::map<std::string, std::size_t> sizes;
+  for (const ring::Member& member : ring.members())
+    ++sizes[member.machine.empty() ? to_string(member.id) : member.machine];
+  const auto shared = std::ranges::count_if(sizes, [](const auto& machine) { return machine.second > 1; });
+  const std::uint32_t partners = ring::most_partners(ring.parts().present);
+  if (shared < 2 || sizes.size() < ring.replicas() || partners < sizes.size()) return std::nullopt;
+  return fmt::format(
+      "a node replicates with up to {} others, and would send fewer packets with one partner on each other "
+      "machine; see what that moves with 'kvcli cluster regroup --dry-run'",
+      partners);
+}
+
 }  // namespace
 
 std::optional<std::string> deferred_machine_warning(const health::Roster& roster, std::vector<ring::Member> joiners) {
@@ -98,8 +116,8 @@ void add_placement(const health::Roster& roster, Instant now, port::StatusReply&
   for (const auto& problem : {skew, colocation_problem(roster)})
     if (problem) status.problems.push_back(*problem);
   status.warnings.insert(status.warnings.end(), warnings.begin(), warnings.end());
-  for (const auto& warning :
-       {deferred_machine_warning(roster, {}), changed_labels_warning(roster), zone_loss_warning(roster.ring())})
+  for (const auto& warning : {deferred_machine_warning(roster, {}), changed_labels_warning(roster),
+                              zone_loss_warning(roster.ring()), regroup_warning(roster.ring())})
     if (warning) status.warnings.push_back(*warning);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/planted.hpp"
 #include "health/judge/settings.hpp"
+#include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
 #include "topology/intent.hpp"
 
@@ -134,11 +135,22 @@ bool has_nameless_member(const Roster& roster) {
 port::ClientReply judge_stop(const Roster& roster, const port::CanStopRequest& request, bool is_ring_changing,
                              Instant now) {
   std::set<NodeId> nodes;
+  std::vector<std::string> warnings;
+  const port::CanStopReply ask_again{"this node does not know the names of all members yet: ask again"};
+  const Machines machines(roster, now);
   for (const port::NodeName& name : request.nodes) {
+    if (const auto machine = machines.find(name)) {
+      if (machine->nodes.empty()) return port::Failure{unknown_machine(*machine), {}};
+      if (has_nameless_member(roster)) return ask_again;
+      nodes.insert(machine->nodes.begin(), machine->nodes.end());
+      if (!machine->is_node_name) continue;
+      warnings.push_back(fmt::format(
+          "'{}' is a node and a machine, and this answer is for both; to ask for the node alone, give its id",
+          name.words));
+    }
     const auto node = find_process(roster, name, now);
     if (!node) return port::Failure{node.error(), {}};
-    if (!roster.membership.reachable(*node) && has_nameless_member(roster))
-      return port::CanStopReply{"this node does not know the names of all members yet: ask again"};
+    if (!roster.membership.reachable(*node) && has_nameless_member(roster)) return ask_again;
     nodes.insert(*node);
   }
 
@@ -148,8 +160,10 @@ port::ClientReply judge_stop(const Roster& roster, const port::CanStopRequest& r
                           : std::vector{&Stop::check_majorities, &Stop::check_connections, &Stop::check_ring,
                                         &Stop::check_levels, &Stop::check_later_rings};
   for (const auto check : checks)
-    if (std::string reason = (stop.*check)(); !reason.empty()) return port::CanStopReply{std::move(reason)};
-  return port::CanStopReply{{}, stop.warnings()};
+    if (std::string reason = (stop.*check)(); !reason.empty())
+      return port::CanStopReply{std::move(reason), std::move(warnings)};
+  std::ranges::move(stop.warnings(), std::back_inserter(warnings));
+  return port::CanStopReply{{}, std::move(warnings)};
 }
 
 std::string why_unready(const Roster& roster, const port::View& view) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/node_name.hpp"
 #include "base/printable.hpp"
 #include "health/report/collections.hpp"
 #include "health/report/load_status.hpp"
@@ -65,6 +66,42 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
   const auto lacking = source.impairments.recovering.find(update.node);
   if (lacking == source.impairments.recovering.end()) return std::nullopt;
   return recovering_problem(lacking->second.size(), membership::title(update));
+}
+
+/// Returns one problem for a machine of several members that are all down, unless one of them needs other advice.
+std::optional<port::Problem> machine_problem(const std::string& machine, const StatusSource& source) {
+  std::vector<std::string> names;
+  bool was_stopped = true;
+  for (const port::MemberInfo& member : source.members) {
+    const wire::MemberUpdate& update = member.update;
+    if (!member.in_ring || update.machine != machine) continue;
+    if (member.self || update.state < wire::MemberState::dead || source.succeeded.contains(update.node) ||
+        source.ring->find(update.node)->standing == ring::Standing::leaving)
+      return std::nullopt;
+    names.push_back(name_in_commands(update, source.members));
+    was_stopped &= update.state == wire::MemberState::left;
+  }
+  if (names.size() < 2) return std::nullopt;
+  const std::string nodes = membership::listed(std::move(names));
+  if (was_stopped)
+    return port::Problem{fmt::format("machine '{}' was stopped, with its nodes {}", machine, nodes),
+                         "start kvnode there again; nothing else has to be done"};
+  return port::Problem{fmt::format("machine '{}' is down, with its nodes {}", machine, nodes),
+                       fmt::format("start kvnode there again; the nodes rejoin automatically. If the machine is lost "
+                                   "for good: 'kvcli cluster remove {}{}'",
+                                   machine_prefix, machine)};
+}
+
+void add_member_problems(const StatusSource& source, port::StatusReply& status) {
+  std::set<std::string> reported;  // machines
+  for (const port::MemberInfo& member : source.members) {
+    const std::string& machine = member.update.machine;
+    const auto problem = problem_of(member, source);
+    if (!problem || reported.contains(machine)) continue;
+    const auto of_machine = machine.empty() ? std::nullopt : machine_problem(machine, source);
+    if (of_machine) reported.insert(machine);
+    status.problems.push_back(of_machine.value_or(*problem));
+  }
 }
 
 /// It is back at most looks, so nothing else would be told.
@@ -200,8 +237,7 @@ port::StatusReply make_status(StatusSource source) {
     status.failures_tolerated = quorums.failures_tolerated;
     if (auto cut = minority_problem(*source.ring, source.members, source.peers))
       status.problems.push_back(std::move(*cut));
-    for (const auto& member : source.members)
-      if (auto problem = problem_of(member, source)) status.problems.push_back(std::move(*problem));
+    add_member_problems(source, status);
     for (const auto& member : source.members)
       if (auto problem = unsteady_problem(member, source)) status.problems.push_back(std::move(*problem));
     for (const auto& member : source.members)

@@ -63,6 +63,10 @@ struct Change : Map {
     FIELD("alive_lately", Array<Text>, unless_empty, "0.2.0", from.alive_lately, to.alive_lately,
           "In a forced dry run: the named nodes that were seen within the last hour");
     FIELD("warnings", Array<Text>, unless_empty, "0.2.0", from.warnings, to.warnings, "Messages about likely mistakes");
+    FIELD("partners_before", Number, if_set, "0.6.0", from.partners_before, to.partners_before,
+          "The most nodes with which one node shares partitions. Absent unless a machine will have several members");
+    FIELD("partners_after", Number, if_set, "0.6.0", from.partners_after, to.partners_after,
+          "The same after the change");
   }
 };
 

@@ -103,7 +103,10 @@ bool comes(const Change& change, std::size_t place) {
   return change.kind == Kind::join || (change.kind == Kind::replace && place == 1);
 }
 
-bool came_to_be(const api::Status& status, const Change& change, const api::ChangeReport& begun) {
+bool came_to_be(api::Status status, const Change& change, const api::ChangeReport& begun) {
+  for (const auto& load : begun.loads)  // a named machine may have members that the change was not about
+    if (load.before > 0 && load.after > 0)
+      std::erase_if(status.members, [&](const api::Member& one) { return one.id == load.id && !one.machine.empty(); });
   api::Status earlier = status;  // a successor may have the name of the member that it replaces
   for (const auto& load : begun.loads)
     if (load.after == 0)

@@ -111,8 +111,9 @@ void print_report(const ChangeReport& report) {
     print_line(fmt::format("{} replicas of partitions are dropped, and no other node takes them over.", report.moving));
     tell_further_changes(report);
   } else {
-    print_line(fmt::format("{} replicas of partitions move{}; with these members at least {} have to.", report.moving,
-                           bytes_of(report), report.moves_least));
+    const std::string least =
+        report.moves_least == 0 ? "" : fmt::format("; with these members at least {} have to", report.moves_least);
+    print_line(fmt::format("{} replicas of partitions move{}{}.", report.moving, bytes_of(report), least));
     tell_further_changes(report);
     print_line("");
     print_moves(report);
@@ -124,6 +125,9 @@ void print_report(const ChangeReport& report) {
                          spread(report, &ChangeReport::Load::after)));
   print_line(
       fmt::format("Zones per partition, at least: {} now, {} afterwards.", report.zones_before, report.zones_after));
+  if (report.partners_before && report.partners_after)
+    print_line(fmt::format("Partners per node, at most: {} now, {} afterwards.", *report.partners_before,
+                           *report.partners_after));
   tell_warnings(report);
 }
 

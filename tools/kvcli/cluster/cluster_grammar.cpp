@@ -9,7 +9,8 @@ namespace {
 
 using Kind = api::Change::Kind;
 
-constexpr const char* node_help = "A node: its name, its host name, its id, or the HOST:PORT of its peer address";
+constexpr const char* node_help =
+    "A node, by name, host name, id or peer address; or a machine, as NAME or machine:NAME";
 
 void add_status(const Builder& build, CLI::App& parent, const std::string& help) {
   auto shown = std::make_shared<StatusArguments>();
@@ -100,6 +101,8 @@ void add_changes(const Builder& build, CLI::App& cluster) {
   auto replaced = change_of(Kind::replace);
   add_replaced(add_change(build, cluster, "replace", "Replace a member with a new node", replaced), replaced);
   add_change(build, cluster, "relabel", "Apply changed zones, machines and weights", change_of(Kind::relabel));
+  add_change(build, cluster, "regroup", "Give nodes that share machines few replication partners",
+             change_of(Kind::regroup));
   auto counted = change_of(Kind::replicas);
   add_change(build, cluster, "replicas", "Change the number of replicas of each key", counted)
       ->add_option("count", counted->change.replicas, std::string(protocol::replica_count.help))

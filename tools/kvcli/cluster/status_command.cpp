@@ -56,6 +56,23 @@ void print_members(const std::vector<api::Member>& members, const Places& places
   if (!former.empty()) print_line("Former members: " + former);
 }
 
+/// Prints nothing unless some machine has several members.
+void print_machines(const std::vector<api::Member>& members) {
+  std::map<std::string, std::vector<std::string>> ids;
+  std::map<std::string, std::size_t> alive;
+  for (const api::Member& member : members) {
+    if (!member.in_ring || member.machine.empty()) continue;
+    ids[member.machine].push_back(member.id);
+    if (member.state == "alive") ++alive[member.machine];
+  }
+  if (std::ranges::all_of(ids, [](const auto& machine) { return machine.second.size() == 1; })) return;
+  Table table({"MACHINE", "ALIVE", "NODES"});
+  for (const auto& [machine, nodes] : ids)
+    table.add({machine, fmt::format("{} of {}", alive[machine], nodes.size()), names_of(members, nodes)});
+  print_line("");
+  table.print();
+}
+
 void print_usage(const std::vector<api::Member>& members) {
   if (std::ranges::none_of(members, [](const api::Member& member) { return member.usage.has_value(); })) return;
   Table table({"NAME", "KEYS", "DISK USED", "DISK FREE", "MEMORY", "UPTIME", machine_heading(members)});
@@ -174,6 +191,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   }
   print_line("");
   print_members(status.members, Places(ring));
+  print_machines(status.members);
   print_usage(status.members);
   print_collections(status);
   print_compression(status.members);

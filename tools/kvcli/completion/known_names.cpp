@@ -56,8 +56,13 @@ std::vector<Candidate> scanned_keys(Session& session, const std::string& begun) 
 
 std::vector<Candidate> members(Session& session) {
   std::vector<Candidate> found;
-  for (const api::Member& member : status_of(session).members)
-    if (member.in_ring) found.push_back({member.name.empty() ? member.id : member.name, member.state});
+  std::multiset<std::string> machines;
+  for (const api::Member& member : status_of(session).members) {
+    if (!member.in_ring) continue;
+    found.push_back({member.name.empty() ? member.id : member.name, member.state});
+    if (!member.machine.empty()) machines.insert(member.machine);
+    if (machines.count(member.machine) == 2) found.push_back({member.machine, "machine"});
+  }
   return found;
 }
 

@@ -21,7 +21,9 @@ bool is_named(const api::Member& member, const std::string& words, const std::ve
   const auto is_exact = [&](const api::Member& one) {
     return one.name == words || one.id == words || one.peer_address == words;
   };
-  return is_exact(member) || (is_default_name_on(member.name, words) && std::ranges::none_of(members, is_exact));
+  const bool is_there = is_default_name_on(member.name, words) || words == member.machine ||
+                        words == std::string(machine_prefix) + member.machine;
+  return is_exact(member) || (is_there && std::ranges::none_of(members, is_exact));
 }
 
 bool comes_before(const api::Member& one, const api::Member& other) {

@@ -11,7 +11,7 @@
 /// The members of a cluster, in words.
 namespace starling::cli {
 
-/// By its name, its id, or its peer address; or by its host name, if none of `members` matches exactly.
+/// By its name, its id, or its peer address; or by its host or machine, if none of `members` matches exactly.
 bool is_named(const api::Member& member, const std::string& words, const std::vector<api::Member>& members);
 /// The name of a member, if it has one; else its id.
 template <class Node>

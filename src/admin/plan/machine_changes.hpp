@@ -1,0 +1,23 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "health/observe/roster.hpp"
+#include "port/topology.hpp"
+
+/// Ring changes of whole machines.
+namespace starling::admin {
+
+/// Returns the machines of which only some new nodes ask to join so far. Their join waits a few seconds for the others.
+std::set<std::string> starting_machines(const health::Roster& roster, Instant now);
+/// Returns why the join of such a machine has not begun.
+std::string still_starting(const std::string& machine);
+
+/// Replaces each machine in a join, leave or removal by the ids of the nodes concerned, and returns warnings.
+/// A removal takes only the members that are down, so that repeating it spares their successors.
+Result<std::vector<std::string>> expand_machines(const health::Roster& roster, port::ChangeRequest& request,
+                                                 Instant now);
+
+}  // namespace starling::admin

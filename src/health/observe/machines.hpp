@@ -1,0 +1,39 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "health/observe/roster.hpp"
+#include "membership/node_names.hpp"
+
+namespace starling::health {
+
+struct Machine {
+  std::string name;
+  std::vector<NodeId> nodes{};  ///< its members, and its nodes that ask to join
+  bool is_node_name{};          ///< the same word is also a node's name
+};
+
+/// Finds the machines that operators name in place of nodes. It goes by the nodes' settings, and by the ring's record
+/// where gossip lacks those.
+class Machines {
+ public:
+  Machines(const Roster& roster, Instant now);
+  /// For a node that is in no cluster yet.
+  Machines(const wire::MemberUpdate& self, const std::vector<wire::JoinAsk>& others);
+
+  /// Returns the machine that the word can stand for, unless it means no more than one node's name or host name.
+  /// An unknown "machine:NAME" gives a machine without nodes.
+  std::optional<Machine> find(const port::NodeName& name) const;
+  Machine called(std::string_view name) const;
+
+ private:
+  std::vector<membership::Named> known_;
+  std::map<NodeId, std::string> machine_of_;
+};
+
+Error unknown_machine(const Machine& machine);
+
+}  // namespace starling::health
