@@ -9,6 +9,7 @@
 #include "sim/check/query_rules.hpp"
 #include "sim/check/story.hpp"
 #include "sim/faults/faults.hpp"
+#include "sim/faults/orders.hpp"
 #include "sim/monitors/availability.hpp"
 #include "sim/monitors/conditions.hpp"
 #include "sim/monitors/deliveries.hpp"
@@ -39,13 +40,19 @@ constexpr Duration supervision_period = 1s;
 constexpr Duration watch_every = 50ms;
 
 Setting setting_of(const TrialConfig& config) {
-  Setting setting(config.seed, config.hosts, config.maintenance ? RingChanges::always : config.ring_changes,
+  const auto hosts = config.machines && !config.hosts ? 6 + Random(~config.seed * 101).below(4) : config.hosts;
+  Setting setting(config.seed, hosts, config.maintenance ? RingChanges::always : config.ring_changes,
                   config.backups, config.data_model || config.maintenance);
   if (config.maintenance) setting.keep_to_majorities();
   setting.node.replicas = config.replicas;
   setting.loses_state |= config.lost_state;
   setting.collections = config.collections.value_or(setting.collections);
   return setting;
+}
+
+std::size_t machines_of(const TrialConfig& config) {
+  if (config.machines) return config.seed % 3 == 0 ? 4 : 3;
+  return Random(~config.seed * 37).chance(1, 4) ? 2 + config.seed % 3 : 0;
 }
 
 void drop_since(Instant since, std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) {
@@ -61,7 +68,7 @@ class Trial {
         setting_(setting_of(config)),
         world_({.seed = config.seed,
                 .hosts = setting_.hosts,
-                .machines = Random(~config.seed * 37).chance(1, 4) ? 2 + config.seed % 3 : 0,
+                .machines = machines_of(config),
                 .engine = config.engine,
                 .sending = setting_.sending,
                 .cold = setting_.cold,
@@ -87,13 +94,21 @@ class Trial {
   }
 
  private:
-  /// One that asks to join as soon as it is put to use, and one that waits to be invited.
+  /// One that asks to join as soon as it is put to use, and one that waits to be invited; or a machine of two.
   std::vector<HostIndex> add_reserves() {
     if (!setting_.ring_changes) return {};
     std::vector<Address> seeds;
     for (HostIndex host = 0; host < setting_.hosts; ++host) seeds.push_back(world_.host(host).peer());
-    const HostIndex eager = world_.add_host(std::move(seeds)).index();
-    return {eager, world_.add_host().index()};
+    const HostIndex eager = world_.add_host(seeds).index();
+    if (!config_.machines) return {eager, world_.add_host().index()};
+    const std::vector both{eager, world_.add_host(seeds).index()};
+    for (const HostIndex host : both) {
+      node::Config& node = world_.host(host).config();
+      node.machine = reserve_machine;
+      node.node_count = 2;
+      node.join_at_once = config_.seed % 5 < 3 || config_.maintenance;
+    }
+    return both;
   }
 
   /// The machine that may be lost is one of them, and a second one if all replicas find a place without both.
@@ -134,10 +149,27 @@ class Trial {
     if (setting_.announces_restores) world_.host(forgetful_).disk().announce_restores();
     world_.retire(spare_);
     for (const HostIndex reserve : reserves_) world_.retire(reserve);
+    if (regroups()) world_.host(0).config().speaks = ring::Feature::slices.since.protocol - 1;
     world_.start_all();
     ensure(world_.found(), "a cluster is not founded in fair weather");
+    if (regroups()) upgrade_founder();
     if (setting_.atomic && setting_.collections && config_.seed % 2 == 1) atomics_.use_items();
     poll();
+  }
+
+  /// Returns whether a node of the previous release founds the cluster, so that there is something to regroup.
+  bool regroups() const {
+    return config_.machines && setting_.ring_changes && setting_.node.speaks == wire::newest_version &&
+           Random(~config_.seed * 103).chance(1, 2);
+  }
+
+  void upgrade_founder() {
+    world_.host(0).kill();
+    for (HostIndex host = 0; host < world_.hosts(); ++host) world_.host(host).pin_newest_release();
+    world_.host(0).start();
+    world_.run_for(10s);
+    world_.ask(0, port::PolicyRequest{.change = {.kind = ring::PolicyChange::Kind::finish_upgrade}, .timeout = {}});
+    world_.run_for(2s);
   }
 
   void log(HostIndex host, const port::Notice& notice) {
@@ -155,7 +187,8 @@ class Trial {
                           .reserves = reserves_,
                           .leavers = leavers(),
                           .loses_state = setting_.loses_state,
-                          .changes_replica_count = setting_.changes_replica_count};
+                          .changes_replica_count = setting_.changes_replica_count,
+                          .machines = config_.machines ? world_.config().machines : 0};
     std::vector<Fault> drawn = draw_faults(random, terrain, world_.now(), length_of(config_));
     std::map<std::size_t, Fault> chosen;
     for (std::size_t number = 0; number < drawn.size(); ++number)
@@ -168,7 +201,7 @@ class Trial {
 
   void break_things() {
     if (config_.maintenance)
-      maintenance_.emplace(world_, conditions_, reserves_, plain_).start(world_.now() + lasting());
+      maintenance_.emplace(world_, conditions_, reserves_, plain_).start(world_.now() + lasting(), config_.machines);
     else
       result_.faults = draw();
     for (const auto& [number, fault] : result_.faults) schedule(fault);
@@ -182,7 +215,11 @@ class Trial {
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
-    if (setting_.reclaims) reclaim(Random(~config_.seed * 59));
+    if (setting_.reclaims)
+      keep_asking("repair.now", port::RepairNowRequest{.reclaim = true}, Random(~config_.seed * 59));
+    if (regroups() && !config_.maintenance)
+      keep_asking("cluster.regroup", port::ChangeRequest{.kind = port::ChangeRequest::Kind::regroup, .timeout = 2s},
+                  Random(~config_.seed * 107));
     files_.sweeps_urgently = setting_.reclaims && setting_.node.read.kind != QuorumLevel::Kind::one;
     world_.run_for(lasting());
     recovering_ = true;
@@ -201,13 +238,14 @@ class Trial {
     if (maintenance_) maintenance_->poll();
   }
 
-  void reclaim(Random random) {
+  /// Sends the request to some node every few seconds, until the faults end.
+  void keep_asking(const char* method, const auto& request, Random random) {
     const HostIndex host = random.below(setting_.hosts);
     const Duration pause = 1ms * static_cast<int>(random.below(3000));
-    world_.agenda().after(pause, [this, host, random] {
+    world_.agenda().after(pause, [=, this] {
       if (recovering_) return;
-      administer(world_.host(host), "repair.now", port::RepairNowRequest{.reclaim = true});
-      reclaim(random);
+      administer(world_.host(host), method, request);
+      keep_asking(method, request, random);
     });
   }
 

@@ -36,6 +36,7 @@ foreach replicas : ['3', '5']
     '--data-model', '--ring-changes', 'always', '--replicas', replicas, '--nodes', replicas])
 endforeach
 
+test('machines', kvsim, args: ['--seeds', '6', '--machines', '--ring-changes', 'always'], suite: ['scenarios', 'deep'], timeout: 600)
 test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: ['scenarios', 'deep'], timeout: 600)
 test('scaling', kvsim, args: ['--seeds', '40', '--scaling'], suite: ['scenarios', 'deep'], timeout: 600)
 test('pressure', kvsim, args: ['--seed', '101', '--seeds', '30', '--pressure'], suite: ['scenarios', 'deep'], timeout: 600)

@@ -29,6 +29,7 @@ void draw_options(sim::TrialConfig& trial) {
   trial.maintenance = random.chance(1, 4);
   if (random.chance(1, 2)) trial.collections = random.chance(3, 4);
   if (random.chance(1, 6)) trial.replicas = static_cast<std::uint32_t>(4 + random.below(2));
+  trial.machines = random.chance(1, 8);
 }
 
 }  // namespace
@@ -46,6 +47,7 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
                           .scaling = scaling,
                           .collections = collections,
                           .replicas = replicas,
+                          .machines = machines,
                           .only = only,
                           .stop_after = stop_after,
                           .keeps_log = log};
@@ -68,6 +70,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.data_model) command += " --data-model";
   if (trial.lost_state) command += " --lost-state";
   if (trial.maintenance) command += " --maintenance";
+  if (trial.machines) command += " --machines";
   if (trial.pressure) command += " --pressure";
   if (trial.scaling) command += " --scaling";
   if (trial.collections) command += *trial.collections ? " --collections" : " --no-collections";

@@ -29,6 +29,7 @@ struct Plan {
   bool maintenance{};
   bool pressure{};
   bool scaling{};
+  bool machines{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;
   bool all_options{};  ///< each seed draws the options above

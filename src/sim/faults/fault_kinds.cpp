@@ -12,8 +12,10 @@ HostIndex Draw::another_host() const { return hosts == 1 ? spare : (host + 1 + r
 
 std::set<HostIndex> Draw::some_hosts() const {
   std::set<HostIndex> some{host};
+  const bool is_machine = machines != 0 && random.chance(2, 3);
   for (HostIndex other = 0; other < hosts; ++other)
-    if (some.size() + 1 < hosts && random.chance(1, 2)) some.insert(other);
+    if (some.size() + 1 < hosts && (is_machine ? other % machines == host % machines : random.chance(1, 2)))
+      some.insert(other);
   return some;
 }
 

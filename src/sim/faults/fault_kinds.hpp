@@ -20,6 +20,7 @@ struct Draw {
   HostIndex host{};                   ///< the one that it happens to
   Instant begins;
   Instant ends;
+  std::size_t machines{};  ///< see Terrain
 
   Duration length() const { return ends - begins; }
   /// More than nothing, at most so long.
@@ -27,7 +28,7 @@ struct Draw {
   /// 1 to `most`.
   std::uint32_t up_to(std::uint32_t most) const;
   HostIndex another_host() const;
-  /// At least one host, never all.
+  /// At least one host, never all. With `machines`, it is mostly one of those.
   std::set<HostIndex> some_hosts() const;
 };
 

@@ -78,7 +78,8 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
             .spare = terrain.spare,
             .forgetful = terrain.forgetful,
             .reserves = terrain.reserves,
-            .leavers = terrain.leavers};
+            .leavers = terrain.leavers,
+            .machines = terrain.machines};
   // Half of the kinds in some seeds, one or two in others: some failures take many faults, some only show without.
   const std::uint64_t one_in = 2ULL << random.below(4);
   std::multimap<Instant, Fault> faults;

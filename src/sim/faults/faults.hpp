@@ -19,6 +19,7 @@ struct Terrain {
   std::vector<HostIndex> leavers{};   ///< those that may leave
   bool loses_state{};                 ///< the forgetful one does for certain
   bool changes_replica_count{};
+  std::size_t machines{};  ///< as in WorldConfig, if they are to fail as a whole
 };
 
 /// Faults for so long from then on, in the order in which they begin. Each seed leaves most kinds

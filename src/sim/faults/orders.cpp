@@ -90,6 +90,11 @@ void lie_in_wait(World& world, const std::shared_ptr<Ambush>& ambush) {
 }  // namespace
 
 Fault join(const Draw& draw) {
+  if (draw.machines != 0 && draw.random.chance(2, 3))
+    return {.what = "the reserve machine is put to use",
+            .mended = fmt::format("n{} is asked to let it join", draw.host),
+            .begin = [all = draw.reserves](World& w) { for (const HostIndex host : all) w.put_to_use(host); },
+            .end = ordering(draw.host, Kind::join, {{reserve_machine, {}}})};
   const HostIndex newcomer = one_of(draw, draw.reserves);
   return {.what = fmt::format("n{} is put to use", newcomer),
           .mended = fmt::format("n{} is asked to let n{} join", draw.host, newcomer),
@@ -98,6 +103,11 @@ Fault join(const Draw& draw) {
 }
 
 Fault leave(const Draw& draw) {
+  if (draw.machines != 0 && draw.random.chance(1, 3))
+    return {.what = fmt::format("n{} is asked to let the reserve machine leave", draw.host),
+            .mended = "it is asked again",
+            .begin = ordering(draw.host, Kind::leave, {{reserve_machine, {}}}),
+            .end = ordering(draw.host, Kind::leave, {{reserve_machine, {}}})};
   const HostIndex leaver = one_of(draw, draw.leavers);
   const HostIndex other = draw.another_host();
   return {.what = fmt::format("n{} is asked to let n{} leave", draw.host, leaver),

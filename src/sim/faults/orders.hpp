@@ -4,6 +4,9 @@
 
 namespace starling::sim {
 
+/// With Draw::machines, all reserves are on this one.
+inline constexpr const char* reserve_machine = "reserve";
+
 /// What an operator asks for in the middle of it all: changes of the ring, several at once, of nodes that are well or
 /// not. Each is asked of some node, once or twice, and whatever that answers, nobody takes back. The
 /// cluster is to finish each change, or to say what it waits for.

@@ -21,7 +21,8 @@ Maintenance::Maintenance(World& world, const Conditions& conditions, std::vector
       verdict_(verdict),
       random_(world.random().fork()) {}
 
-void Maintenance::start(Instant until) {
+void Maintenance::start(Instant until, bool by_machine) {
+  by_machine_ = by_machine;
   until_ = until;
   schedule();
 }
@@ -47,6 +48,7 @@ void Maintenance::act() {
   const auto any = [&] { return running[random_.below(running.size())]; };
 
   const HostIndex at = any();
+  if (by_machine_ && random_.chance(1, 2)) return act_on_machine(at, world_.host(any()).config().machine, running);
   const std::uint64_t dice = random_.below(100);
   if (dice < 70) return try_stop(at, {any()});
   if (dice < 80) return try_stop(at, {any(), any()});
@@ -64,6 +66,16 @@ void Maintenance::act() {
   order(at, "cluster.join", {.kind = Kind::join, .nodes = {{to_string(address), address}}, .allow_skew = true});
 }
 
+void Maintenance::act_on_machine(HostIndex at, const std::string& machine, const std::vector<HostIndex>& running) {
+  using Kind = port::ChangeRequest::Kind;
+  if (random_.chance(1, 5)) return order(at, "cluster.regroup", {.kind = Kind::regroup});
+  if (random_.chance(1, 20)) return order(at, "cluster.leave", {.kind = Kind::leave, .nodes = {{machine, {}}}});
+  std::set<HostIndex> hosts;
+  for (const HostIndex host : running)
+    if (world_.host(host).config().machine == machine) hosts.insert(host);
+  try_stop(at, hosts, machine);
+}
+
 void Maintenance::order(HostIndex at, std::string_view method, port::ChangeRequest request) {
   request.timeout = 1s;
   const std::string step = fmt::format(
@@ -77,9 +89,10 @@ void Maintenance::order(HostIndex at, std::string_view method, port::ChangeReque
   });
 }
 
-void Maintenance::try_stop(HostIndex at, const std::set<HostIndex>& hosts) {
+void Maintenance::try_stop(HostIndex at, const std::set<HostIndex>& hosts, const std::string& machine) {
   port::CanStopRequest request;
   std::ranges::transform(hosts, std::back_inserter(request.nodes), host_name);
+  if (!machine.empty()) request.nodes = {{machine, {}}};
   administer(world_.host(at), "cluster.can_stop", std::move(request),
              [this, hosts](const std::optional<Results>& results) {
                const auto* reply = results ? std::get_if<port::CanStopReply>(&results->outcome) : nullptr;

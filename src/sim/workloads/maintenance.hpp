@@ -18,7 +18,8 @@ class Maintenance {
  public:
   Maintenance(World& world, const Conditions& conditions, std::vector<HostIndex> reserves, Verdict& verdict);
 
-  void start(Instant until);
+  /// `by_machine`: it also stops and retires whole machines, and regroups.
+  void start(Instant until, bool by_machine);
   /// Applies the rule "quorum" to the present.
   void poll();
   /// Call it once the cluster has recovered: every takeover and replica count must have been completed.
@@ -34,7 +35,9 @@ class Maintenance {
 
   void schedule();
   void act();
-  void try_stop(HostIndex at, const std::set<HostIndex>& hosts);
+  void act_on_machine(HostIndex at, const std::string& machine, const std::vector<HostIndex>& running);
+  /// Asks for the hosts by their names, unless they are a `machine`.
+  void try_stop(HostIndex at, const std::set<HostIndex>& hosts, const std::string& machine = {});
   void stop(HostIndex host, bool keeps_disk);
   void start_again(HostIndex index, bool keeps_disk);
   void order(HostIndex at, std::string_view method, port::ChangeRequest request);
@@ -47,6 +50,7 @@ class Maintenance {
   Verdict& verdict_;
   Random random_;
   Instant until_;
+  bool by_machine_{};
   std::set<HostIndex> stopped_;
   std::map<HostIndex, Snapshot> snapshots_;
   std::string log_;
