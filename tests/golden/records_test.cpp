@@ -92,6 +92,12 @@ ring::Ring ring_with_atomic_items() {
                            {.upgrade = ring::Upgrade::to_0_6, .buckets = {{"jobs", {.atomic_items = true}}}});
 }
 
+ring::Ring ring_with_slices() {
+  ring::RingParts parts = ring_with_atomic_items().parts();
+  parts.members.back().slice = 2;
+  return ring::Ring::make(parts).value();
+}
+
 std::vector<wire::MemberUpdate> book() {
   wire::MemberUpdate member{.node = NodeId{2}, .generation = Generation{3}, .nonce = 4, .incarnation = 5, .name = "n2"};
   member.peer = parse_address("10.0.0.2:4702").value();
@@ -128,6 +134,7 @@ golden::Lines all_records() {
            .value},
       {"ring_with_incarnation", ring::encode(ring_with_incarnation())},
       {"ring_with_atomic_items", ring::encode(ring_with_atomic_items())},
+      {"ring_with_slices", ring::encode(ring_with_slices())},
       {"seal", sealed},
       {"ring", ring::encode(changing_ring())},
       {"ring_with_policy", ring::encode(ring_with_policy())},
@@ -169,6 +176,7 @@ TEST_CASE("released records are read") {
   CHECK(ring::decode_ring(bytes("ring_with_policy")).value() == ring_with_policy());
   CHECK(ring::decode_ring(bytes("ring_with_incarnation")).value() == ring_with_incarnation());
   CHECK(ring::decode_ring(bytes("ring_with_atomic_items")).value() == ring_with_atomic_items());
+  CHECK(ring::decode_ring(bytes("ring_with_slices")).value() == ring_with_slices());
   CHECK(causal::decode_object(bytes("touched_object")).value() == touched_object());
   CHECK(storage::decode_trees(bytes("trees_with_deadlines")).at(PartitionId{1}).next_expired({}, 2000));
   CHECK(ring::decode_policy(bytes("policy_with_bucket")).value() == policy_with_bucket());

@@ -319,7 +319,9 @@ void record_administration(Recorder& record) {
                            {{cy, "cy", "west", 10, 11}},
                            "writes",
                            {"ann"},
-                           {"uneven"}},
+                           {"uneven"},
+                           12,
+                           13},
          as<api::ChangeReport>);
   record("cluster.reconcile/bare", port::ReconcileReply{reconciled}, as<api::ReconcileReport>);
   record("cluster.reconcile/waiting", port::ReconcileReply{waiting, "joins", true}, as<api::ReconcileReport>);

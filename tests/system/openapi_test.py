@@ -335,6 +335,7 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "POST", "/v1/cluster/remove", {"nodes": ["second"], **only_tell})
         self.tries(node, 200, "POST", "/v1/cluster/replace", {"old": "second", "new": third.name, **only_tell})
         self.tries(node, 200, "POST", "/v1/cluster/relabel", only_tell)
+        self.tries(node, 200, "POST", "/v1/cluster/regroup", only_tell)
         self.tries(node, 200, "POST", "/v1/cluster/reconcile", {"nodes": ["second"], **only_tell})
         self.tries(node, 200, "POST", "/v1/cluster/replicas", {"replicas": 1, **only_tell})
         for verb in ("GET", "HEAD"):

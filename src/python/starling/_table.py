@@ -131,6 +131,7 @@ METHODS = {
     "cluster.replace": Method("once", "node", allow_skew="flag", skip_checks="flag", dry_run="flag",
                               timeout_ms="duration"),
     "cluster.relabel": Method("once", "node", skip_checks="flag", dry_run="flag", timeout_ms="duration"),
+    "cluster.regroup": Method("once", "node", skip_checks="flag", dry_run="flag", timeout_ms="duration"),
     "cluster.replicas": Method("once", "node", skip_checks="flag", dry_run="flag", timeout_ms="duration"),
     "cluster.reconcile": Method("once", "node", init="flag", keep_surplus="flag", installation="bytes", dry_run="flag",
                                 timeout_ms="duration"),

@@ -34,7 +34,7 @@ std::map<std::string, Names> expected_callers() {
        "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics node.documents", "monitor"},
       {"cluster.can_stop", "monitor"},
-      {"cluster.relabel cluster.recover cluster.replicas cluster.reconcile", ""},
+      {"cluster.relabel cluster.regroup cluster.recover cluster.replicas cluster.reconcile", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
       {"cluster.finish_upgrade cluster.reclaim repair.now uploads.abort uploads.sweep bucket.set", ""},
       {"user.add user.grant user.revoke user.rotate user.remove", ""}};
