@@ -53,6 +53,9 @@ struct Config {
   membership::Profile gossip;
   transfer::Config transfer;
   repair::Config repair;
+  /// The peer addresses of the other nodes of this one's `node.count`. They are founding members with it.
+  std::vector<Address> siblings{};
+  bool surplus{};  ///< beyond `node.count`: it exits once it is no member and has handed over its data
 };
 
 }  // namespace starling::node

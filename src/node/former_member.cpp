@@ -46,7 +46,7 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
   }
   const transfer::Leftovers& leftovers = cluster.transfer.leftovers();
   if (!leftovers.known_by_now()) return;
-  if (was_member_ || cluster.fenced) {
+  if (was_member_ || cluster.fenced || cluster.config.surplus) {
     if (rooms.life == Rooms::Life::stopping || !has_handed_over(cluster, now, out)) return;
     out.notice(port::NoticeKind::leaving, port::Severity::info, {},
                cluster.fenced ? "was removed by force, and has handed over its data: it can only come back as a new "

@@ -11,7 +11,9 @@ namespace starling::node {
 namespace {
 
 bool has_other_seeds(const Config& config) {
-  return std::ranges::any_of(config.seeds, [&](const Address& seed) { return seed != config.peer; });
+  return std::ranges::any_of(config.seeds, [&](const Address& seed) {
+    return seed != config.peer && std::ranges::count(config.siblings, seed) == 0;
+  });
 }
 
 bool is_alone(const Records& records, const ring::Ring& ring) {
@@ -39,14 +41,16 @@ std::optional<port::Problem> still_alone_problem(const Records& records, const r
 }
 
 std::optional<std::string> seedless_warning(const ring::Ring& ring, const Config& config) {
-  if (ring.members().size() == 1 || config.init == InitMode::never || has_other_seeds(config) || config.seeds_named)
+  if (ring.members().size() <= 1 + config.siblings.size() || config.init == InitMode::never ||
+      has_other_seeds(config) || config.seeds_named)
     return std::nullopt;
   return "cluster.seeds names no other node here, so this node would not find its cluster after a lost disk: add some";
 }
 
 std::optional<port::Problem> emptied_member_problem(const membership::Membership& membership, const ring::Ring& ring,
                                                     const Config& config, Instant now) {
-  if (ring.members().size() > 1 || has_other_seeds(config) || !membership.strangers().expects_member(now))
+  if (ring.members().size() > 1 + config.siblings.size() || has_other_seeds(config) ||
+      !membership.strangers().expects_member(now))
     return std::nullopt;
   return port::Problem{
       "this node is a cluster of its own, but another cluster expects a member at its address",

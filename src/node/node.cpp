@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "health/judge/can_stop.hpp"
 #include "node/events.hpp"
 #include "node/rooms.hpp"
 
@@ -117,6 +118,17 @@ Result<> Node::check_users(Instant now, WallTime wall) const {
 }
 
 bool Node::is_admitted() const { return !rooms_->cluster || rooms_->cluster->votes.admitted(); }
+
+bool Node::passes_probe(Instant now) const {
+  const auto& cluster = rooms_->cluster;
+  return rooms_->life == Rooms::Life::ready && health::why_unready(cluster->roster, cluster->view(now)).empty();
+}
+
+bool Node::is_established() const {
+  const ring::Ring* ring = rooms_->stored_ring();
+  const ring::Member* self = ring != nullptr ? ring->find(rooms_->boot.node) : nullptr;
+  return self != nullptr && self->standing != ring::Standing::joining;
+}
 
 Result<> Node::check_quorums() const {
   if (rooms_->life != Rooms::Life::ready)

@@ -58,6 +58,10 @@ class Node {
   Result<> check_users(Instant now, WallTime wall) const;
   /// Fails unless this node serves, and reaches a quorum for at least half of the keys.
   Result<> check_quorums() const;
+  /// Returns whether this node serves and is fit for clients, as its readiness probe asks.
+  bool passes_probe(Instant now) const;
+  /// Returns whether the stored ring has this node as a member that has finished joining.
+  bool is_established() const;
   /// Returns false while this member has lost state, and the others have not admitted its new incarnation.
   bool is_admitted() const;
   void note_token_use(const TokenHash& token, WallTime wall);

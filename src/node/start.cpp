@@ -23,12 +23,20 @@ bool founds_alone(const Config& config) {
   return config.init != InitMode::never && config.seeds.empty() && !config.seeds_named;
 }
 
+/// Returns whether a surplus node has never been in a cluster. It has first asked its seeds for a while, because they
+/// may have admitted it just before it stopped.
+bool is_unneeded(const Rooms& rooms, Instant now) {
+  return rooms.config.surplus && rooms.life == Life::waiting && !rooms.memory.ring && !rooms.founding.is_entering() &&
+         now - rooms.started >= 10s;
+}
+
 /// Starts creating or joining a cluster. Ignores an unreadable invitation, which an operator can repeat.
 void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
   const Config& config = rooms.config;
   const Bytes& invitation = rooms.memory.invitation;
   if (!invitation.empty()) (void)rooms.founding.resume_joining(invitation, now, out);
-  if (config.init == InitMode::always) rooms.founding.found_beside(config.seeds, config.seeds_configured, now, out);
+  if (config.init == InitMode::always)
+    rooms.founding.found_beside(config.seeds, config.seeds_configured, now, out, config.siblings);
   if (config.init != InitMode::never) return rooms.founding.ask_to_join(config.seeds, config.join_at_once, now, out);
   // It waits for an operator, unless its seeds know it as a member that has lost its disk.
   if (!config.seeds.empty() || config.seeds_named) rooms.founding.ask_to_join(config.seeds, false, now, out);
@@ -127,6 +135,7 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
 
 void Start::find_ring(Rooms& rooms, Instant now, port::Outbox& out) {
   if (auto founded = rooms.founding.take_founded()) return begin_membership(rooms, *std::move(founded), now, out);
+  if (is_unneeded(rooms, now)) return rooms.stop(now, out);
   const recovery::BootIdCheck& check = rooms.boot_id_check;
   const bool saving = boot_id_saving_ != port::Ticket{};
   if (check.verdict() == Verdict::none || rooms.life != Life::waiting || saving) return;

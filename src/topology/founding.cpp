@@ -28,7 +28,9 @@ void Founding::found_alone(Instant now, port::Outbox& out) {
   founder_->begin({}, now, out);
 }
 
-void Founding::found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out) {
+void Founding::found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out,
+                            std::vector<Address> cofounders) {
+  cofounders_ = std::move(cofounders);
   seed_poll_.emplace(config_.peer, std::move(seeds), configured, tickets_).ask(now, out);
   found_if_seeds_are_empty(now, out);
   if (seed_poll_) out.notice(port::NoticeKind::not_founded, port::Severity::info, {}, waiting_for());
@@ -36,8 +38,9 @@ void Founding::found_beside(std::vector<Address> seeds, std::size_t configured, 
 
 void Founding::found_if_seeds_are_empty(Instant now, port::Outbox& out) {
   if (!seed_poll_ || !seed_poll_->all_empty() || expects_cluster()) return;
-  seed_poll_.reset();
-  found_alone(now, out);
+  // A founding with others can fail, and is then repeated after another round.
+  cofounders_.empty() ? seed_poll_.reset() : seed_poll_->discard_round();
+  founder_.emplace(config_, std::nullopt, random_, tickets_).begin({cofounders_}, now, out);
 }
 
 void Founding::on_seeds(std::vector<Address> seeds) {

@@ -38,7 +38,9 @@ class Founding {
   /// A cluster of this node only, without a client.
   void found_alone(Instant now, port::Outbox& out);
   /// The same, once the seeds have confirmed that they are in no cluster. Of two such nodes, the lower id goes first.
-  void found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out);
+  /// `cofounders` are seeds that become members with this node.
+  void found_beside(std::vector<Address> seeds, std::size_t configured, Instant now, port::Outbox& out,
+                    std::vector<Address> cofounders = {});
   void on_init(port::ClientToken client, const port::InitRequest& request, Instant now, port::Outbox& out);
   /// Begins to found a cluster with these peers, if all seeds have just answered that they are in none. Otherwise it
   /// fails with what it waits for, and keeps asking the seeds for the next call.
@@ -94,6 +96,7 @@ class Founding {
   std::optional<Founder> founder_;
   Participant participant_;
   Joiner joiner_;
+  std::vector<Address> cofounders_;
   std::optional<SeedPoll> seed_poll_;
   std::optional<SeedPoll> seed_check_;                              ///< for try_to_found(): it founds nothing by itself
   std::map<Address, std::pair<wire::JoinAsk, Instant>> unfounded_;  ///< and until when each counts

@@ -22,6 +22,7 @@ class SeedPoll {
   void on_seeds(std::vector<Address> seeds) { seeds_ = std::move(seeds); }
   void on_timer(port::Ticket ticket, Instant now, port::Outbox& out);
   void on_reply(const wire::FoundingProbeReply& reply);
+  void discard_round() { resolved_ = false; }
 
   bool all_empty() const { return resolved_ && open_.empty(); }
   /// Returns the seeds that have not answered so, in words.

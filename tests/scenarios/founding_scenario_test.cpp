@@ -73,3 +73,26 @@ TEST_CASE("a node of another cluster is refused in words, and the asked node can
   REQUIRE(founded);
   CHECK(std::get<port::InitReply>(*founded).members == 2);
 }
+
+TEST_CASE("the nodes of a machine found one cluster together, although one of them restarts meanwhile") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    World world({.seed = seed, .hosts = 3});
+    for (std::size_t host = 0; host < 3; ++host) {
+      node::Config& config = world.host(host).config();
+      config.init = host == 0 ? node::InitMode::always : node::InitMode::automatic;
+      config.seeds = config.siblings = {world.host((host + 1) % 3).peer(), world.host((host + 2) % 3).peer()};
+      config.seeds_configured = 2;
+    }
+    world.start_all();
+    world.run_for(Duration(world.random().below(10'000'000)));
+    world.host(seed % 3).kill();
+    world.run_for(6s);
+    world.host(seed % 3).start();
+    world.run_for(40s);
+    for (std::size_t host = 0; host < 3; ++host) {
+      CHECK(cluster_of(world, host) == cluster_of(world, 0));
+      CHECK(std::get<port::StatusReply>(*world.ask(host, port::StatusRequest{})).epoch == Epoch{1});
+    }
+  }
+}
