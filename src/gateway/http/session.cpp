@@ -105,6 +105,8 @@ std::optional<Response> Session::open() {
   auto endpoint = route_request(parser_.request(), settings_);
   if (auto refusal = log_in(endpoint)) return refusal;
   if (!endpoint) return std::move(endpoint.error());
+  if (settings_.check_path)
+    if (auto refusal = settings_.check_path(endpoint->route->path)) return refusal;
   now_.endpoint = *std::move(endpoint);
   auto operation = decode_target(parser_.request(), now_.endpoint);
   if (!operation) return error_response(operation.error());

@@ -3,16 +3,17 @@
 
 const EVERY_MS = 2000;
 const REPAIR_EVERY_MS = 6000;  // its answer is the longest
+const SHARED_PORT = 409;  // the status of /metrics where several nodes answer
 const measures = new Measures();
 const known = { nodes: [], repairAt: -Infinity, bucketsAt: -Infinity };
 
 /// fetch() refuses a relative path if the page's own address has a user and a password.
 const ownUrl = path => new URL(path, location.origin);
 
-async function ask(path) {
+async function ask(path, tolerated) {
   const response = await fetch(ownUrl(path), { cache: "no-store", signal: AbortSignal.timeout(10_000) });
   known.refused = response.status === 401 || response.status === 403;
-  if (!response.ok) throw new Error(`${path} answers ${response.status}`);
+  if (!response.ok && response.status !== tolerated) throw new Error(`${path} answers ${response.status}`);
   return response;
 }
 const askJson = async path => (await ask(path)).json();
@@ -47,10 +48,11 @@ async function look() {
   const status = await askJson("/v1/cluster/status");
   const isRepairDue = status.ready && performance.now() >= known.repairAt + REPAIR_EVERY_MS;
   const [ring, repair, metrics] = await Promise.all([askJson("/v1/cluster/ring"),
-    isRepairDue ? askJson("/v1/repair/status") : known.repair, ask("/metrics").then(response => response.text())]);
+    isRepairDue ? askJson("/v1/repair/status") : known.repair, ask("/metrics", SHARED_PORT)]);
   if (isRepairDue) known.repairAt = performance.now();
   refreshBuckets(status);
-  measures.take(metrics, performance.now());
+  known.isShared = !metrics.ok;
+  measures.take(await metrics.text(), performance.now());
   Object.assign(known, { status, ring, repair, nodes: nodesOf(status, ring, repair), answered: new Date() });
 }
 
@@ -67,7 +69,9 @@ function showAll() {
   showCollections(status.collections);
   show("backup", status.backup_age_ms === undefined ? "No complete backup is recorded." :
     `The last complete backup began ${lasting(status.backup_age_ms)} ago.`);
-  showRequests(measures.points);
+  if (known.isShared)
+    show("requests", html("p", { class: "note" }, "Several nodes share this port. See their own ports for requests."));
+  else showRequests(measures.points);
   showRepair(repair, status);
 }
 

@@ -1,7 +1,10 @@
 #pragma once
 
 #include <expected>
+#include <functional>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "gateway/http/syntax/message.hpp"
@@ -13,6 +16,8 @@ namespace starling::gateway::http {
 struct Settings {
   std::vector<std::string> hosts{};  ///< names that the node answers to, besides localhost and IP addresses
   bool smaller_stores = true;
+  /// If set, returns a refusal for a route that this listener does not serve now.
+  std::function<std::optional<Response>(std::string_view path)> check_path{};
 };
 
 /// The row of the method table that a request addresses.
