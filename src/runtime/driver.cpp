@@ -99,19 +99,18 @@ Result<> Driver::listen(const Address& peers, const Address& clients) {
   return clients_.listen(clients, "clients", [this] { return std::make_unique<gateway::Session>(gateway_); });
 }
 
-Result<> Driver::listen_http(const Address& at, std::vector<std::string> own_names, bool smaller_stores) {
-  const gateway::http::Settings settings{.hosts = std::move(own_names), .smaller_stores = smaller_stores};
-  return clients_.listen(at, "HTTP",
-                         [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); });
+Result<> Driver::listen_http(const Address& at, const gateway::http::Settings& settings, PortUse use) {
+  const auto greet = [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); };
+  return clients_.listen(at, "HTTP", greet, true, use);
 }
 
-Result<> Driver::listen_redis(const Address& at, gateway::redis::Settings settings) {
+Result<> Driver::listen_redis(const Address& at, gateway::redis::Settings settings, PortUse use) {
   if (!at) return {};
   redis_.settings = settings;
   redis_.check_quorums = [this] { return node_.check_quorums(); };
   redis_.log_warning = [this](const std::string& warning) { log_.warning(warning); };
   const auto greet = [this] { return gateway::redis::make_session(redis_, {.in_flight_pause = 128}); };
-  auto listening = clients_.listen(at, "Redis clients", greet);
+  auto listening = clients_.listen(at, "Redis clients", greet, true, use);
   if (listening) log_.info(fmt::format("serves Redis clients on {}", to_string(at)));
   return listening;
 }
@@ -229,6 +228,7 @@ void Driver::update_usage(Instant now) {
   usage.chunks = gateway_.unreferenced;
   users_.append_to(usage);
   redis_.update(usage);
+  if (!warning_.empty()) usage.warnings.push_back(warning_);
   housekeeping_.set_usage(usage);
   node_.set_usage(usage, now);
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "gateway/http/routing/router.hpp"
 #include "gateway/redis/server.hpp"
 #include "gateway/state/gateway.hpp"
 #include "node/node.hpp"
@@ -36,9 +37,12 @@ class Driver final : public EventSink {
          Random random, std::filesystem::path data_dir, std::optional<std::uint32_t> nodes_per_machine);
 
   Result<> listen(const Address& peers, const Address& clients);
-  /// `own_names`: host names that stand for this node.
-  Result<> listen_http(const Address& at, std::vector<std::string> own_names, bool smaller_stores);
-  Result<> listen_redis(const Address& at, gateway::redis::Settings settings);
+  Result<> listen_http(const Address& at, const gateway::http::Settings& settings, PortUse use);
+  Result<> listen_redis(const Address& at, gateway::redis::Settings settings, PortUse use);
+  bool listens(const Address& at) const { return clients_.listens(at); }
+  void stop_listening(const Address& at) { clients_.stop_listening(at); }
+  /// Makes the status of every member show this about the node.
+  void set_warning(std::string warning) { warning_ = std::move(warning); }
   /// Opens or closes the text port, as the security settings now demand.
   Result<> update_text_port(const Address& at);
   void start();
@@ -90,6 +94,7 @@ class Driver final : public EventSink {
   port::Outbox outbox_;
   std::optional<port::Halt> halted_;
   std::function<void()> ready_;
+  std::string warning_;
   bool in_cluster_ = false;
   bool stopping_ = false;
   std::optional<Instant> wind_down_by_;  ///< set while the stop waits for clients

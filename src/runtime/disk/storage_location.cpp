@@ -38,6 +38,12 @@ Result<> check_single_engine(const std::filesystem::path& directory) {
                           log_directory));
 }
 
+bool has_engine_files(const std::filesystem::path& directory) {
+  std::error_code unreadable;
+  return std::filesystem::exists(directory / storage::SqliteOptions{}.file, unreadable) ||
+         std::filesystem::exists(directory / log_directory, unreadable) || unreadable;
+}
+
 EngineKind engine_of(const Settings& settings) {
   const std::filesystem::path& directory = settings.node.data_dir;
   std::error_code ignored;

@@ -16,6 +16,8 @@ inline constexpr const char* log_directory = "starling.log";
 
 /// Fails, with advice, if `directory` holds the files of both engines: either may be the node's only data.
 Result<> check_single_engine(const std::filesystem::path& directory);
+/// Returns whether `directory` holds the files of either engine, or cannot be read.
+bool has_engine_files(const std::filesystem::path& directory);
 /// Returns the engine whose files the data directory holds, or the configured one for a new directory.
 EngineKind engine_of(const Settings& settings);
 /// Returns when writes are replicated. Only the log engine with full durability can send before its sync.

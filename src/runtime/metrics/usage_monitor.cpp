@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "health/report/usage_problems.hpp"
+#include "runtime/disk/node_directories.hpp"
 #include "runtime/process/memory_limit.hpp"
 #include "storage/disk_space.hpp"
 
@@ -28,6 +29,7 @@ std::uint64_t bytes_below(const fs::path& directory) {
   std::error_code failed;
   fs::recursive_directory_iterator entry(directory, fs::directory_options::skip_permission_denied, failed);
   for (; !failed && entry != fs::recursive_directory_iterator(); entry.increment(failed)) {
+    if (entry.depth() == 0 && directory_number(entry->path()) > 1) entry.disable_recursion_pending();
     std::error_code skipped;  // a directory, or a file that was just removed
     if (const auto size = entry->file_size(skipped); !skipped) bytes += size;
   }
@@ -38,7 +40,7 @@ wire::Usage sample_usage(const fs::path& directory, std::optional<std::uint32_t>
   wire::Usage usage{.data_bytes = bytes_below(directory), .memory_limit_bytes = memory_max(nodes_per_machine)};
   if (std::size_t resident = 0; uv_resident_set_memory(&resident) == 0) usage.memory_bytes = resident;
   if (const auto disk = storage::measure_disk(directory)) {
-    usage.disk_free_bytes = disk->free_bytes;
+    usage.disk_free_bytes = disk->free_bytes / disk_sharers(directory);
     usage.out_of_inodes = disk->out_of_inodes;
   }
   return usage;

@@ -11,6 +11,9 @@
 
 namespace starling::runtime {
 
+/// The kernel spreads the connections to a shared port over the processes that listen on it.
+enum class PortUse : std::uint8_t { exclusive, shared };
+
 /// A TCP port that others connect to.
 class Listener {
  public:
@@ -19,7 +22,7 @@ class Listener {
 
   /// `purpose` is for the error text: "clients", "peers".
   static Result<std::unique_ptr<Listener>> open(Loop& loop, const Address& at, std::string_view purpose,
-                                                OnReady on_ready);
+                                                OnReady on_ready, PortUse use = PortUse::exclusive);
 
  private:
   Listener(Loop& loop, OnReady on_ready);
