@@ -331,7 +331,8 @@ class Placement(story.Story):
     def expect_replicas_on_three_machines(self) -> None:
         ring = self.ring()
         for replicas in ring["assignment"]:
-            self.assertEqual(len({self.pod(ring["members"][i]["name"]).spec["nodeName"] for i in replicas}), 3)
+            pods = [self.pod(ring["members"][i]["name"].partition(".")[0]) for i in replicas]
+            self.assertEqual(len({pod.spec["nodeName"] for pod in pods}), 3)
 
     def test_two_pods_on_a_machine_and_kubectl_scale(self) -> None:
         self.install("aaa", onePodPerMachine=False, resources={"requests": {"cpu": "3"}}, nodes=5)  # two fit on each
@@ -341,6 +342,23 @@ class Placement(story.Story):
                 self.kubectl("scale", "statefulset/db", f"--replicas={nodes}")
                 self.expect_members(nodes)
                 self.expect_replicas_on_three_machines()
+
+    def test_several_nodes_in_each_pod(self) -> None:
+        self.install(nodes=4, settings={"node": {"count": 2}, "cluster": {"partitions": 32}})
+        self.expect_members(4, count=2)
+        self.expect_replicas_on_three_machines()
+        (self.root / "ca.pem").write_text(self.kvcli("security", "ca"))
+        for _ in range(8):  # whichever node answers
+            self.https("db-0", "readyz", "--cacert", self.root / "ca.pem")
+        with self.load():
+            self.expect_refusal("one after the other", nodes=3, settings={"node": {"count": 3}})
+            self.release.upgrade(nodes=3)
+            self.expect_members(3, count=2)
+            self.expect_refusal("as many pods", nodes=2)
+            for count in (1, 2):
+                self.release.upgrade(settings={"node": {"count": count}})
+                self.expect_members(3, count)
+        self.expect_replicas_on_three_machines()
 
     def test_zones_come_from_the_machines_and_survive_a_drain(self) -> None:
         self.install("aab", zones={"enabled": True})

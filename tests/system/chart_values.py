@@ -49,6 +49,17 @@ class Rendering(ChartTest):
                           "unhealthyPodEvictionPolicy": "AlwaysAllow"})
         self.assertNotIn("emptyDir", json.dumps(objects))
 
+    def test_the_nodes_of_a_pod_follow_its_resources_and_are_all_scraped(self) -> None:
+        for count, cpu, memory in ((3, "6500m", "8Gi"), (2, 16, "2.5G"), (16, 64, 1 << 40)):
+            objects = self.accepted(settings={"node": {"count": "auto"}}, serviceMonitor={"enabled": True},
+                                    resources={"requests": {"cpu": cpu}, "limits": {"memory": memory}})
+            self.assertIn({"name": "KVNODE_NODE_COUNT", "value": str(count)},
+                          pod_templates(objects)["node"]["spec"]["containers"][0]["env"])
+            ports = {port["name"]: port["port"] for port in objects["Service/db-peers"]["spec"]["ports"]}
+            self.assertEqual([ports[one["port"]] for one in objects["ServiceMonitor/db"]["spec"]["endpoints"]],
+                             [4705 + 10 * i for i in range(count)])
+        self.assertRaisesRegex(AssertionError, "from 1 to 64", self.release.render, settings={"node": {"count": 0}})
+
     def test_time_limits(self) -> None:
         objects = self.accepted(handoverSeconds=2_000_000, check={"deadlineSeconds": 7},
                                 backup={"claim": "b", "deadlineSeconds": 8})

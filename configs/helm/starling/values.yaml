@@ -31,6 +31,7 @@ tls:
   clientCaSecret: ""
 
 # Sections of configs/kvnode.toml, such as {log: {format: json}}. A change restarts the pods one at a time.
+# {node: {count: auto}} runs as many nodes in each pod as suit its resources.
 settings: {}
 
 # Serves Redis clients on port 6379, with TLS.

@@ -85,9 +85,10 @@ class Story(ChartTest):
         members = sorted(json.loads(status)["members"], key=lambda member: member["name"])
         return [member[field] for member in members if member["in_ring"]]
 
-    def expect_members(self, nodes: int) -> None:
+    def expect_members(self, nodes: int, count: int = 1) -> None:
         self.release.wait_until_ready(nodes)
-        self.assertEqual(self.members(), [f"{self.release.name}-{i}" for i in range(nodes)])
+        suffixes = ["", *(f".{number}" for number in range(2, count + 1))]
+        self.assertEqual(self.members(), [f"{self.release.name}-{i}{end}" for i in range(nodes) for end in suffixes])
 
     @contextlib.contextmanager
     def load(self) -> Iterator[None]:

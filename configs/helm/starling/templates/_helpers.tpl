@@ -35,13 +35,14 @@ unless it already has nodes or volumes of that name, as 0.5.0 created them.
 {{- end }}
 
 {{/*
-Adds Name, App and Account to the context, so that a file repeats no lookup.
+Adds Name, App, Account and Count to the context, so that a file repeats no lookup.
 App tells two aliases of the chart apart.
 */}}
 {{- define "starling.names" -}}
 {{- $name := include "starling.name" . }}
 {{- $_ := set . "Name" $name }}
 {{- $_ = set . "App" (eq $name .Release.Name | ternary "starling" .Chart.Name) }}
+{{- $_ = set . "Count" (include "starling.count" . | int) }}
 {{- $_ = set . "Account" ((.Values.serviceAccount).name | default $name) }}
 {{- end }}
 
@@ -192,6 +193,8 @@ volumeMounts:
 {{- $text := kindIs "float64" $value | ternary (toJson $value) (join "," $value) }}
 {{- if or (has $name $fixed) (and $.Values.zones.enabled (eq $name "node.zone")) }}
 {{- fail (print "settings." $name " is set by the chart: remove it") }}
+{{- else if eq $name "node.count" }}
+- {name: KVNODE_NODE_COUNT, value: "{{ $.Count }}"}
 {{- else if eq $name "http.allowed_hosts" }}
 {{- $hosts = append $hosts $text }}
 {{- else }}

@@ -11,9 +11,10 @@ spec:
   selector:
     matchLabels: {{ include "starling.selector" (list . "peers") }}
   endpoints:
-    - port: https
+    {{- range $index := until .Count }}
+    - port: https{{ if gt $.Count 1 }}-{{ add1 $index }}{{ end }}
       scheme: https
-      {{- with .Values.serviceMonitor.interval }}
+      {{- with $.Values.serviceMonitor.interval }}
       interval: {{ quote . }}
       {{- end }}
       authorization:
@@ -25,5 +26,11 @@ spec:
       # The alerts expect this job, and a pod's name outlives its address.
       relabelings:
         - {action: replace, targetLabel: job, replacement: starling}
-        - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+        - action: replace
+          targetLabel: instance
+          sourceLabels: [__meta_kubernetes_pod_name]
+          {{- if $index }}
+          replacement: "${1}.{{ add1 $index }}"
+          {{- end }}
+    {{- end }}
 {{- end }}

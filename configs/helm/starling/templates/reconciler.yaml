@@ -1,7 +1,8 @@
 {{- if include "starling.on" .Values.enabled }}
 {{- include "starling.names" . }}
 {{- /* A new number replaces the pod, so that Helm does not take its earlier readiness for the result. */}}
-{{- $annotations := merge (dict "starling/nodes" (toString .Values.nodes)) (.Values.jobAnnotations | default dict) }}
+{{- $numbers := dict "starling/nodes" (toString .Values.nodes) "starling/count" (toString .Count) }}
+{{- $annotations := merge $numbers (.Values.jobAnnotations | default dict) }}
 # Keeps the cluster's members equal to the nodes' pods, and is ready only while they are.
 apiVersion: apps/v1
 kind: StatefulSet

@@ -20,13 +20,13 @@ spec:
     - {name: redis, port: 6379}
     {{- end }}
 ---
-# The UID of this Service identifies the installation.
+# The UID of this Service identifies the installation. Its annotation tells old and new pods the wanted node.count.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ .Name }}-peers
   namespace: {{ quote .Release.Namespace }}
-  {{- include "starling.metadata" (list . "peers" nil nil) | nindent 2 }}
+  {{- include "starling.metadata" (list . "peers" nil (dict "starling/count" (toString .Count))) | nindent 2 }}
 spec:
   clusterIP: None
   # Nodes must find each other before they can be ready.
@@ -35,4 +35,9 @@ spec:
   ports:
     - {name: peer, port: 4702}
     - {name: https, port: 4703}
+    {{- if gt .Count 1 }}
+    {{- range until .Count }}
+    - {name: https-{{ add1 . }}, port: {{ mul . 10 | add 4705 }}}
+    {{- end }}
+    {{- end }}
 {{- end }}
