@@ -1,9 +1,7 @@
 #include "runtime/serve.hpp"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
-#include <array>
 #include <csignal>
 
 #include "base/words.hpp"
@@ -19,6 +17,7 @@
 #include "runtime/process/hang_up.hpp"
 #include "runtime/process/process.hpp"
 #include "runtime/process/start_job.hpp"
+#include "runtime/sibling.hpp"
 #include "security/random.hpp"
 #include "storage/boot.hpp"
 #include "storage/disk_space.hpp"
@@ -34,31 +33,41 @@ Secret system_secret() {
   return secret;
 }
 
-std::string this_host() {
-  std::array<char, 64> host{};
-  return gethostname(host.data(), host.size() - 1) == 0 ? host.data() : "node";
+/// Adds the machine's other nodes to the seeds, if they have no other way to meet or may found a cluster together.
+std::vector<std::string> seeds_of(const Settings& settings, const Endpoints& endpoints, const Launch* launch) {
+  std::vector<std::string> seeds = effective_seeds(settings, endpoints.peer);
+  if (launch != nullptr && (seeds.empty() || settings.cluster.init == node::InitMode::always))
+    for (const Address& sibling : launch->siblings(endpoints.peer.announced)) seeds.push_back(to_string(sibling));
+  return seeds;
 }
 
-std::string name_for(const Settings& settings, std::uint16_t client_port) {
-  if (!settings.node.name.empty()) return settings.node.name;
-  return fmt::format("{}-{}", this_host(), client_port);
+/// Only the first of a machine's nodes founds a cluster, and only after the others have answered that they are in none.
+node::InitMode init_mode_of(const Settings& settings, const Launch* launch) {
+  using enum node::InitMode;
+  if (launch == nullptr) return settings.cluster.init;
+  if (settings.cluster.init == never || launch->layout.is_surplus(launch->number)) return never;
+  if (launch->number > 1) return automatic;
+  return settings.cluster.seeds.empty() ? always : settings.cluster.init;
 }
 
-node::Config node_config(const Settings& settings, const Endpoints& endpoints, std::vector<Address> seeds) {
-  const bool seeds_named = seeds.size() < settings.cluster.seeds.size();
-  return {.name = name_for(settings, endpoints.client.listens.port),
+node::Config node_config(const Settings& settings, const Endpoints& endpoints, const Launch* launch) {
+  const std::vector<std::string> all_seeds = seeds_of(settings, endpoints, launch);
+  std::vector<Address> seeds = numeric_seeds(all_seeds);
+  const bool seeds_named = seeds.size() < all_seeds.size();
+  return {.name = node_name(settings),
           .zone = settings.node.zone,
           .machine = settings.node.machine,
+          .node_count = launch != nullptr ? launch->layout.count : 1,
           .weight = settings.node.weight,
           .release = STARLING_VERSION,
           .peer = endpoints.peer.announced,
           .client = endpoints.client.announced,
-          .init = settings.cluster.init,
+          .init = init_mode_of(settings, launch),
           .join_at_once = settings.cluster.join_at_once,
           .seeds = std::move(seeds),
           .installation = settings.cluster.installation,
           .seeds_named = seeds_named,
-          .seeds_configured = settings.cluster.seeds.size(),
+          .seeds_configured = all_seeds.size(),
           .announces_name = !parse_address(endpoints.peer.configured),
           .durable =
               settings.storage.durability == storage::Durability::full && settings.storage.engine != EngineKind::memory,
@@ -74,7 +83,9 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, s
           .transfer = {.rate = settings.transfer.rate_bytes, .leftover_grace = settings.transfer.grace},
           .repair = {.interval = settings.repair.interval,
                      .rate = settings.repair.rate_bytes,
-                     .scrub_period = settings.scrub.period}};
+                     .scrub_period = settings.scrub.period},
+          .siblings = launch != nullptr ? launch->siblings(endpoints.peer.announced) : std::vector<Address>(),
+          .surplus = launch != nullptr && launch->layout.is_surplus(launch->number)};
 }
 
 /// Names a lack of inodes, which the system reports as a lack of space.
@@ -105,7 +116,7 @@ void report_boot(const Settings& settings, const storage::BootRecord& boot, bool
 }
 
 void report_memory_share(const Settings& settings, Log& log) {
-  if (const std::uint32_t nodes = settings.node.per_machine.value_or(memory_sharers("/")); nodes > 1)
+  if (const std::uint32_t nodes = memory_parts(settings.node.per_machine); nodes > 1)
     log.info(
         fmt::format("{} nodes share this machine's memory, and this one uses up to {}. Restart any that started when "
                     "there were fewer",
@@ -113,7 +124,7 @@ void report_memory_share(const Settings& settings, Log& log) {
 }
 
 /// Where others reach the node, if that is not where it listens.
-void report_endpoints(const Endpoints& endpoints, Log& log) {
+void report_endpoints(const Endpoints& endpoints, const Launch* launch, Log& log) {
   const auto tell = [&](const Endpoint& endpoint, std::string_view others, std::string_view key) {
     if (to_string(endpoint.listens).starts_with("127.0.1.1:") && !parse_address(endpoint.configured))
       log.warning(
@@ -134,16 +145,20 @@ void report_endpoints(const Endpoints& endpoints, Log& log) {
     log.info(
         fmt::format("the HTTP API, the status page and the metrics are on loopback only. For other machines, set "
                     "listen.http = \"0.0.0.0:{}\"",
-                    endpoints.http.port));
+                    launch != nullptr ? launch->shared_http_port : endpoints.http.port));
+}
+
+gateway::http::Settings http_settings(const Settings& settings) {
+  std::vector<std::string> own_names = endpoint_host_names(settings);
+  own_names.push_back(this_host());
+  own_names.insert(own_names.end(), settings.http.allowed_hosts.begin(), settings.http.allowed_hosts.end());
+  return {.hosts = std::move(own_names), .smaller_stores = settings.http.smaller_stores};
 }
 
 /// Several nodes may share a machine, and none of them has asked for the standard port.
 Result<> listen_http(const Settings& settings, const Endpoints& endpoints, Driver& driver, Log& log) {
   if (!endpoints.http) return {};
-  std::vector<std::string> own_names = endpoint_host_names(settings);
-  own_names.push_back(this_host());
-  own_names.insert(own_names.end(), settings.http.allowed_hosts.begin(), settings.http.allowed_hosts.end());
-  auto listening = driver.listen_http(endpoints.http, std::move(own_names), settings.http.smaller_stores);
+  auto listening = driver.listen_http(endpoints.http, http_settings(settings), PortUse::exclusive);
   if (!listening && settings.listen.http != Settings{}.listen.http) return listening;
   log.info(listening
                ? fmt::format("serves HTTP on {}", to_string(endpoints.http))
@@ -170,14 +185,15 @@ struct FromOperator {
   const Settings& settings;
   const ReadSettings& again;
   const LogFile& log_file;
+  const Launch* launch;
 };
 
 /// From the first packet to the last, on an open directory. The disk thread has ended when this returns.
 Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& lane, const storage::BootRecord& boot,
              Log& log, Random& random, StartJob& start) {
   const Settings& settings = given.settings;
-  const auto seeds = effective_seeds(settings, endpoints.peer);
-  const node::Config config = node_config(settings, endpoints, numeric_seeds(seeds));
+  const auto seeds = seeds_of(settings, endpoints, given.launch);
+  const node::Config config = node_config(settings, endpoints, given.launch);
   Loop loop;
   node::Node node(config, boot, random.fork(), system_secret);
   const NamesInLog names(log, node);
@@ -194,13 +210,18 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   if (auto listening = driver.update_text_port(endpoints.text); !listening)
     return std::unexpected(std::move(listening.error()));
   const gateway::redis::Settings redis{settings.redis.multi_per_key, settings.redis.pipeline_per_key};
-  if (auto listening = driver.listen_redis(endpoints.redis, redis); !listening) return listening;
+  std::optional<Sibling> sibling;
+  if (given.launch != nullptr)
+    sibling.emplace(*given.launch, loop, log, node, driver, endpoints, http_settings(settings), redis);
+  else if (auto listening = driver.listen_redis(endpoints.redis, redis, PortUse::exclusive); !listening)
+    return listening;
+  const auto stop = [&] { sibling ? sibling->stop() : driver.stop(); };
   Resolver resolver(loop, driver, log, seeds, [&](const Address& seed) { return node.is_in_touch_with(seed); });
   Result<> outcome;
   AddressWatch watch(loop, settings, endpoints, [&](const Result<Endpoints>& moved) {
     if (!moved) {
       outcome = std::unexpected(moved.error());
-      return driver.stop();
+      return stop();
     }
     security.move_to(*moved, this_host());
     driver.move_to({.peer = moved->peer.announced, .client = moved->client.announced});
@@ -208,14 +229,14 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   StopSignals signals(loop, [&] {
     log.announce("stopping");
     notify_service_manager("STOPPING=1");
-    driver.stop();
+    stop();
   });
   Reload reload(settings, given.again, given.log_file, log, [&](const Settings& changed) -> Result<> {
     if (auto updated = security.update(changed); !updated) return updated;
     if (auto listening = driver.update_text_port(endpoints.text); !listening) log.error(listening.error().message);
     driver.set_limits(changed);
-    driver.take_over(node_config(changed, endpoints, {}));
-    resolver.change_to(effective_seeds(changed, endpoints.peer));
+    driver.take_over(node_config(changed, endpoints, given.launch));
+    resolver.change_to(seeds_of(changed, endpoints, given.launch));
     return {};
   });
   HangUp hang_up(loop, [&] {
@@ -224,6 +245,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
     reload.run();
   });
   driver.on_ready([&] {
+    if (sibling) sibling->on_ready();
     const std::string serves =
         fmt::format("serves clients on {} and peers on {}", to_string(config.client), to_string(config.peer));
     log.announce(fmt::format("ready: node {} {}", config.name, serves));
@@ -232,14 +254,15 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
 
   log.announce(fmt::format("node {} ({}) listens for clients on {} and peers on {}", config.name, to_string(boot.node),
                            to_string(endpoints.client.listens), to_string(endpoints.peer.listens)));
-  report_endpoints(endpoints, log);
+  report_endpoints(endpoints, given.launch, log);
   report_memory_share(settings, log);
   driver.start();
   resolver.start();
   const WaitForOperator waiting(loop, start, [&driver] { return driver.in_cluster(); });
+  const Watchdog watchdog(loop);
   loop.run();
   if (driver.halted() && driver.halted()->failed) return fail(ErrorCode::storage_failed, driver.halted()->why);
-  return outcome;
+  return outcome && sibling ? sibling->outcome() : outcome;
 }
 
 }  // namespace
@@ -249,15 +272,19 @@ Result<> check_credentials(const Settings& settings) {
   return {};
 }
 
-Result<> serve(const Settings& settings, const ReadSettings& again) {
+Result<> check_start(const Settings& settings) {
+  if (auto allowed = check_secured_mark(settings); !allowed) return allowed;
+  return check_credentials(settings);
+}
+
+Result<> serve(const Settings& settings, const ReadSettings& again, const Launch* launch) {
   const LogFile log_file;
   prepare_process();
   install_sighup_handler();
   Log waiting_log(settings.log.level, settings.log.format, settings.node.name);
   for (const std::string& warning : variable_warnings(setting_variables())) waiting_log.warning(warning);
-  if (auto allowed = check_secured_mark(settings); !allowed) return allowed;
   // Before the storage is opened: a start that fails later counts as an unclean stop.
-  if (auto usable = check_credentials(settings); !usable) return usable;
+  if (auto usable = check_start(settings); !usable) return usable;
   StartJob start;
   const auto found = wait_for_endpoints(settings, waiting_log);
   if (!found) return std::unexpected(found.error());
@@ -287,7 +314,7 @@ Result<> serve(const Settings& settings, const ReadSettings& again) {
   if (settings.storage.send_before_sync && sending == storage::Sending::after_sync)
     log.warning("storage.send_before_sync has no effect: it needs the log engine and storage.durability = \"full\"");
   ShardLane lane(*engine, *shard, sending);
-  auto ran = run({settings, again, log_file}, endpoints, lane, boot, log, random, start);
+  auto ran = run({settings, again, log_file, launch}, endpoints, lane, boot, log, random, start);
   if (shard->poisoned()) {
     doubt_storage(settings);
     return ran;

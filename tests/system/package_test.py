@@ -118,8 +118,8 @@ class Package(unittest.TestCase):
 
     def test_further_nodes_of_the_machine_join_the_first_and_are_upgraded_with_it(self):
         self.does("kvcli", "put", "greeting", "hello")
-        manual = (SOURCE / "docs/operate/install.md").read_text()
-        commands = manual.split("## Several nodes on one machine")[1].split("```")[1].removeprefix("sh")
+        manual = (SOURCE / "docs/reference/deployment.md").read_text()
+        commands = manual.split("### Separate services")[1].split("```")[1].removeprefix("sh")
         self.does("sh", "-ec", commands.replace("sudo ", ""))
         self.apt("install", NEWER)
         for node in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
@@ -127,6 +127,17 @@ class Package(unittest.TestCase):
         self.assertIn("All is well", self.does("kvcli", "status"))
         self.assertIn("MACHINE", self.does("kvcli", "ring"))
         self.assertIn("3 nodes share this machine's memory", self.does("journalctl", "-u", "kvnode"))
+
+    def test_one_service_runs_several_nodes(self):
+        self.does("kvcli", "put", "greeting", "hello")
+        self.does("sed", "-i", "s/^count = .*/count = 3/", "/etc/starling/kvnode.toml")
+        self.does("systemctl", "restart", "kvnode")
+        self.does("kvcli", "cluster", "status", "--wait")
+        self.does("systemctl", "reload", "kvnode")
+        self.assertEqual(self.does("kvcli", "-n", "127.0.0.1:4721", "get", "greeting"), "hello\n")
+        self.assertIn("of 3 nodes are ready", self.does("systemctl", "show", "--property=StatusText", "kvnode"))
+        self.does("systemctl", "stop", "kvnode")
+        self.assertEqual(self.does("systemctl", "show", "--property=Result", "kvnode"), "Result=success\n")
 
     def test_a_start_that_takes_longer_than_systemd_waits_is_no_failure(self):
         self.does("systemctl", "stop", "kvnode")

@@ -11,6 +11,8 @@
 #include "runtime/config/environment.hpp"
 #include "runtime/config/settings_help.hpp"
 #include "runtime/disk/convert_storage.hpp"
+#include "runtime/disk/storage_location.hpp"
+#include "runtime/launcher.hpp"
 #include "runtime/process/process.hpp"
 #include "runtime/serve.hpp"
 #include "security/cluster_key.hpp"
@@ -34,6 +36,18 @@ int convert(const starling::runtime::Settings& settings, starling::runtime::Engi
     return 1;
   }
   fmt::print("{}\n", *converted);
+  return 0;
+}
+
+/// Converts the directories of the machine's nodes in turn. Skips those of further nodes that have never run.
+int convert_all(const starling::runtime::Settings& machine, const starling::runtime::Layout& layout,
+                starling::runtime::EngineKind to) {
+  starling::runtime::share_memory_among(static_cast<std::uint32_t>(layout.numbers.size()));
+  for (const std::uint32_t number : layout.numbers) {
+    const auto settings = starling::runtime::node_settings(machine, number);
+    if (number > 1 && !starling::runtime::has_engine_files(settings.node.data_dir)) continue;
+    if (const int code = convert(settings, to); code != 0) return code;
+  }
   return 0;
 }
 
@@ -83,11 +97,17 @@ int main(int argc, char** argv) {
     fmt::print("{}", starling::runtime::commented_configuration(*settings));
     return 0;
   }
-  if (convert_to) return convert(*settings, *convert_to);
+  const auto layout = starling::runtime::find_layout(*settings);
+  if (!layout) {
+    fmt::print(stderr, "kvnode: {}\n", starling::printable(layout.error().message));
+    return 2;
+  }
+  if (convert_to) return convert_all(*settings, *layout, *convert_to);
   settings->restored = restored;
   const auto again = [&] { return starling::runtime::load_settings_again(file, flags); };
-  const auto served =
-      check ? starling::runtime::check_credentials(*settings) : starling::runtime::serve(*settings, again);
+  const auto served = check                        ? starling::runtime::check_credentials(*settings)
+                      : layout->numbers.size() > 1 ? starling::runtime::launch_nodes(*settings, *layout, again)
+                                                   : starling::runtime::serve(*settings, again);
   if (!served) {
     fmt::print(stderr, "kvnode: {}\n", starling::printable(served.error().message));
     return 1;

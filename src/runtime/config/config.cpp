@@ -51,7 +51,8 @@ Result<std::string> value_text(const Key& key, const toml::node& value) {
       // cluster.init = true and quorum.read = 2 read better without quotes, and mean the same.
       if (const auto text = value.value_exact<std::string>()) return *text;
       if (key.name == "cluster.init" && value.is_boolean()) return value.value_or(false) ? "true" : "false";
-      if (key.name.starts_with("quorum.") && value.is_integer()) return fmt::to_string(value.value_or(std::int64_t{}));
+      if ((key.name.starts_with("quorum.") || key.name == "node.count") && value.is_integer())
+        return fmt::to_string(value.value_or(std::int64_t{}));
       return wrong_type(fmt::format("a string in double quotes{}", like_the_default(key)));
     case KeyKind::number:
       if (!value.is_integer()) return wrong_type("a whole number");

@@ -15,6 +15,8 @@ namespace starling::runtime {
 enum class EngineKind : std::uint8_t { sqlite, memory, log };
 enum class GossipPace : std::uint8_t { lan, wan, local };
 
+inline constexpr std::uint32_t node_count_max = 64;
+
 /// Everything that an operator decides about one node: the defaults, then a file, then flags.
 struct Settings {
   bool restored{};  ///< kvnode --restored; not a configuration key
@@ -23,6 +25,7 @@ struct Settings {
     std::filesystem::path data_dir = "starling-data";
     std::string zone;
     std::string machine;
+    std::optional<std::uint32_t> count = 1;    ///< none: "auto"
     std::optional<std::uint32_t> per_machine;  ///< none: the kvnode services are counted
     std::uint32_t weight = 1;
   } node;

@@ -61,9 +61,14 @@ std::vector<Key> node_keys() {
           "environment variable STARLING_MACHINE, which the systemd services set to the host name.",
           "db-1"),
       key(
+          "node.count", NumberOrAutoForm{{1, node_count_max}}, [](auto& s) -> auto& { return s.node.count; },
+          "The number of nodes to run, one process each. \"auto\" is one for every two processors, with at least 1 "
+          "GiB each, and at most 16. Node 2 is called NAME.2, has the directory kvnode.2 in node.data_dir, and adds "
+          "10 to each port. All share listen.http and listen.redis."),
+      key(
           "node.per_machine", NumberForm{1, ring::members_max}, [](auto& s) -> auto& { return s.node.per_machine; },
-          "The number of nodes that share the memory of this machine or cgroup; each uses an equal part. If unset, a "
-          "systemd service counts the enabled and running kvnode services, and other nodes assume 1.",
+          "The number of nodes that share the memory of this machine or cgroup; each uses an equal part. If unset, "
+          "node.count, which a systemd service multiplies by the number of enabled and running kvnode services.",
           "4"),
       key(
           "node.weight", NumberForm{1, 1000}, [](auto& s) -> auto& { return s.node.weight; },

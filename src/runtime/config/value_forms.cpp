@@ -71,6 +71,14 @@ Result<> NumberForm::read(std::optional<std::uint32_t>& into, const std::string&
 
 std::string NumberForm::bounds() const { return fmt::format("from {} to {}", min, max); }
 
+Result<> NumberOrAutoForm::read(std::optional<std::uint32_t>& into, const std::string& value) const {
+  if (value == "auto")
+    into.reset();
+  else if (!number.read(into, value))
+    return fail(ErrorCode::invalid, fmt::format("\"{}\" is neither \"auto\" nor a number {}", value, bounds()));
+  return {};
+}
+
 Result<> DurationForm::read(Duration& into, const std::string& value) const {
   const auto duration = parse_duration(value);
   if (!duration) return std::unexpected(duration.error());

@@ -54,6 +54,17 @@ struct NumberForm {
   std::string bounds() const;
 };
 
+/// A number, or "auto".
+struct NumberOrAutoForm {
+  static constexpr KeyKind kind = KeyKind::text;
+  NumberForm number;
+  std::string word = "auto|NUMBER";
+
+  Result<> read(std::optional<std::uint32_t>& into, const std::string& value) const;
+  std::string write(std::optional<std::uint32_t> value) const { return value ? number.write(value) : "auto"; }
+  std::string bounds() const { return number.bounds(); }
+};
+
 struct DurationForm {
   static constexpr KeyKind kind = KeyKind::text;
   Duration min{};

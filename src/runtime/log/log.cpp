@@ -13,6 +13,8 @@ namespace starling::runtime {
 
 namespace {
 
+std::string line_label;
+
 spdlog::level::level_enum to_spdlog(port::Severity severity) {
   switch (severity) {
     case port::Severity::count: return spdlog::level::trace;
@@ -30,6 +32,8 @@ std::string_view name_of(port::Severity severity) {
 }
 
 }  // namespace
+
+void label_log_lines(std::string_view name) { line_label = fmt::format("[{}] ", printable(name)); }
 
 Log::Log(port::Severity level, LogFormat format, std::string node)
     : level_(level),
@@ -68,7 +72,8 @@ std::vector<std::pair<std::string, std::uint64_t>> Log::counts() const {
 }
 
 void Log::audit(std::string_view json) {
-  if (format_ == LogFormat::text) return logger_->log(spdlog::level::info, fmt::format("audit: {}", json));
+  if (format_ == LogFormat::text)
+    return logger_->log(spdlog::level::info, fmt::format("{}audit: {}", line_label, json));
   logger_->log(spdlog::level::info,
                fmt::format(R"({{"unix_ms":{},"level":"info","node":"{}","kind":"audit","message":"audit","audit":{}}})",
                            wall_time().unix_ms, node_, json));
@@ -82,7 +87,7 @@ void Log::write_line(port::Severity severity, std::string_view kind, std::string
   const auto level = to_spdlog(severity);
   const std::string sentence = name_of_ ? with_names(plain, name_of_) : std::string(plain);
   if (format_ == LogFormat::text) {
-    logger_->log(level, printable(sentence));
+    logger_->log(level, line_label + printable(sentence));
     return;
   }
   nlohmann::ordered_json line{{"unix_ms", wall_time().unix_ms}, {"level", name_of(severity)}, {"node", node_}};

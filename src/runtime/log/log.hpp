@@ -19,6 +19,9 @@ namespace starling::runtime {
 
 enum class LogFormat : std::uint8_t { text, json };
 
+/// Begins each line of text that this process logs with the name of its node, because several nodes share the log.
+void label_log_lines(std::string_view name);
+
 /// What operators read, on stderr. The core's notices arrive as data: here they become a line and
 /// a count.
 class Log {

@@ -20,6 +20,8 @@ void note(int) {
 
 void install_sighup_handler() { std::signal(SIGHUP, note); }
 
+bool take_hang_up() { return hung_up.exchange(false); }
+
 HangUp::HangUp(Loop& loop, std::function<void()> heard)
     : heard_(std::move(heard)), waker_([&loop](uv_async_t* waker) {
         return uv_async_init(loop.get(), waker, [](uv_async_t* woken) {
@@ -35,7 +37,7 @@ HangUp::HangUp(Loop& loop, std::function<void()> heard)
 HangUp::~HangUp() { to_wake = nullptr; }
 
 void HangUp::poll() {
-  if (hung_up.exchange(false)) heard_();
+  if (take_hang_up()) heard_();
 }
 
 }  // namespace starling::runtime

@@ -10,6 +10,8 @@ namespace starling::runtime {
 /// Installs the handler for SIGHUP, which means a reload or a closed terminal. A signal that arrives while no HangUp
 /// exists is kept for the next one.
 void install_sighup_handler();
+/// Returns whether the signal has arrived since the last call.
+bool take_hang_up();
 
 class HangUp {
  public:

@@ -7,36 +7,20 @@
 #include <fstream>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
+
+#include "runtime/process/cgroups.hpp"
 
 namespace starling::runtime {
 
 namespace {
 
-/// Returns the limit files for a line of /proc/self/cgroup (NUMBER:CONTROLLERS:GROUP). A container may see its own
-/// group at the root.
-std::vector<std::filesystem::path> limit_files(const std::filesystem::path& top, std::string_view line) {
-  constexpr std::string_view version_1 = ":memory:";
-  constexpr std::string_view version_2 = "::";
-  line.remove_prefix(std::min(line.find(':'), line.size()));
-  if (!line.starts_with(version_1) && !line.starts_with(version_2)) return {};
-  std::vector<std::filesystem::path> files;
-  for (auto group = std::filesystem::path(line.substr(line.find(':', 1) + 1)).relative_path();;
-       group = group.parent_path()) {
-    if (line.starts_with(version_1))
-      files.push_back(top / "memory" / group / "memory.limit_in_bytes");
-    else
-      files.insert(files.end(), {top / group / "memory.max", top / group / "memory.high"});
-    if (group.empty()) return files;
-  }
-}
+std::uint32_t launched_nodes = 1;
 
 std::vector<std::filesystem::path> all_limit_files(const std::filesystem::path& root) {
   std::vector<std::filesystem::path> files;
-  std::ifstream groups(root / "proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);)
-    for (auto& file : limit_files(root / "sys/fs/cgroup", line)) files.push_back(std::move(file));
+  for (const auto& group : cgroup_directories(root, "memory"))
+    files.insert(files.end(), {group / "memory.limit_in_bytes", group / "memory.max", group / "memory.high"});
   return files;
 }
 
@@ -68,23 +52,30 @@ std::uint32_t memory_sharers(const std::filesystem::path& root) {
   return static_cast<std::uint32_t>(services.size());
 }
 
-std::optional<std::uint64_t> cgroup_memory_max(const std::filesystem::path& root, std::uint32_t nodes) {
+std::optional<std::uint64_t> cgroup_memory_max(const std::filesystem::path& root, std::uint32_t nodes,
+                                               std::uint32_t in_service) {
   std::optional<std::uint64_t> lowest;
   for (const auto& file : all_limit_files(root))
     if (std::uint64_t limit{}; std::ifstream(file) >> limit) {
-      if (!is_node_service(file.parent_path())) limit /= nodes;
+      limit /= is_node_service(file.parent_path()) ? in_service : nodes;
       lowest = std::min(lowest.value_or(limit), limit);
     }
   return lowest;
 }
 
-std::uint64_t memory_max(std::optional<std::uint32_t> nodes_per_machine) {
+void share_memory_among(std::uint32_t nodes) { launched_nodes = nodes; }
+
+std::uint32_t memory_parts(std::optional<std::uint32_t> nodes_per_machine) {
   static const std::uint32_t services = memory_sharers("/");
-  const std::uint32_t nodes = nodes_per_machine.value_or(services);
+  return nodes_per_machine.value_or(services * launched_nodes);
+}
+
+std::uint64_t memory_max(std::optional<std::uint32_t> nodes_per_machine) {
+  const std::uint32_t nodes = memory_parts(nodes_per_machine);
   std::uint64_t bytes = uv_get_total_memory() / nodes;
   for (const auto resource : {RLIMIT_AS, RLIMIT_DATA})
     if (rlimit limit{}; getrlimit(resource, &limit) == 0) bytes = std::min<std::uint64_t>(bytes, limit.rlim_cur);
-  return std::min(bytes, cgroup_memory_max("/", nodes).value_or(bytes));
+  return std::min(bytes, cgroup_memory_max("/", nodes, std::min(nodes, launched_nodes)).value_or(bytes));
 }
 
 }  // namespace starling::runtime

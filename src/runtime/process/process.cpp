@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <csignal>
 #include <cstddef>
@@ -61,6 +62,11 @@ void prepare_process() {
   setrlimit(RLIMIT_NOFILE, &files);
 }
 
+std::string this_host() {
+  std::array<char, 64> host{};
+  return gethostname(host.data(), host.size() - 1) == 0 ? host.data() : "node";
+}
+
 std::uint64_t system_random() {
   std::uint64_t seed = 0;
   ensure(getrandom(&seed, sizeof seed, 0) == sizeof seed, "the kernel gave no random bytes");
@@ -90,6 +96,13 @@ void notify_service_manager(std::string_view state) {
   close(fd);
 }
 
+void install_stop_handlers() {
+  std::signal(SIGTERM, handle_stop_signal);
+  std::signal(SIGINT, handle_stop_signal);
+}
+
+bool is_stop_asked() { return first_asked_ns != 0; }
+
 // Not uv_signal_t: closing one restores the default action, and a repeated signal would then kill the process.
 StopSignals::StopSignals(Loop& loop, std::function<void()> asked)
     : asked_(std::move(asked)), waker_([&loop](uv_async_t* waker) {
@@ -99,9 +112,8 @@ StopSignals::StopSignals(Loop& loop, std::function<void()> asked)
       }) {
   waker_->data = this;
   stop_waker = waker_.get();
-  std::signal(SIGTERM, handle_stop_signal);
-  std::signal(SIGINT, handle_stop_signal);
-  if (first_asked_ns != 0) uv_async_send(waker_.get());
+  install_stop_handlers();
+  if (is_stop_asked()) uv_async_send(waker_.get());
 }
 
 StopSignals::~StopSignals() { stop_waker = nullptr; }

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/random.hpp"
@@ -19,6 +20,9 @@ void make_files_private();
 /// (connections) may be open as the system allows.
 void prepare_process();
 
+/// Returns the machine's host name.
+std::string this_host();
+
 /// Returns a number from the kernel's generator, which earlier ones do not reveal.
 std::uint64_t system_random();
 /// Chance from the kernel.
@@ -29,6 +33,10 @@ bool has_service_manager();
 
 /// Tells a service manager, if one asked for it, e.g. "STOPPING=1" (sd_notify(3)).
 void notify_service_manager(std::string_view state);
+
+/// Installs the handlers of StopSignals, for a process that polls is_stop_asked() and has no loop.
+void install_stop_handlers();
+bool is_stop_asked();
 
 /// SIGTERM and SIGINT: the first asks to stop, one that comes a second later or more ends the process on the spot.
 /// Those in between are the same wish: who signals a group of processes often reaches each twice.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <condition_variable>
+#include <cstdlib>
 #include <mutex>
 #include <utility>
 
@@ -18,17 +19,30 @@ constexpr int missed_extensions_max = 3;
 constexpr std::uint64_t operator_after_ms = 10'000;
 
 void extend_timeout(const std::stop_token& over, std::chrono::milliseconds every) {
-  const std::chrono::microseconds more = every * missed_extensions_max;
   std::mutex mutex;
   std::condition_variable_any sleeping;
   std::unique_lock lock(mutex);
   while (!over.stop_requested()) {
-    notify_service_manager(fmt::format("EXTEND_TIMEOUT_USEC={}", more.count()));
+    extend_start_timeout(every * missed_extensions_max);
     sleeping.wait_for(lock, over, every, [] { return false; });
   }
 }
 
 }  // namespace
+
+void extend_start_timeout(Duration more) { notify_service_manager(fmt::format("EXTEND_TIMEOUT_USEC={}", more / 1us)); }
+
+std::optional<Duration> watchdog_period() {
+  const char* text = std::getenv("WATCHDOG_USEC");
+  const Duration period = 1us * std::strtol(text != nullptr ? text : "0", nullptr, 10);
+  return period > 0s ? std::optional(period) : std::nullopt;
+}
+
+Watchdog::Watchdog(Loop& loop) : timer_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }) {
+  const auto notify = [](uv_timer_t*) { notify_service_manager("WATCHDOG=1"); };
+  if (const auto period = watchdog_period())
+    uv_timer_start(timer_.get(), notify, 0, static_cast<std::uint64_t>(*period / 4ms));
+}
 
 StartJob::StartJob(std::chrono::milliseconds every) {
   if (has_service_manager()) asking_ = std::jthread(extend_timeout, every);

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <thread>
 
@@ -9,6 +10,20 @@
 #include "runtime/loop/loop.hpp"
 
 namespace starling::runtime {
+
+/// Asks the service manager to wait this much longer for the start.
+void extend_start_timeout(Duration more);
+/// Returns the service's WatchdogSec, if it has one.
+std::optional<Duration> watchdog_period();
+
+/// Tells the service manager's watchdog, if there is one, that the loop runs.
+class Watchdog {
+ public:
+  explicit Watchdog(Loop& loop);
+
+ private:
+  Handle<uv_timer_t> timer_;
+};
 
 /// Reports startup to the service manager (sd_notify(3)). Keeps extending its timeout, because salvage and name
 /// resolution can take arbitrarily long.

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "runtime/disk/storage_location.hpp"
+#include "runtime/process/processors.hpp"
 #include "support/temp_directory.hpp"
 
 using namespace starling;
@@ -31,6 +32,20 @@ std::optional<std::uint64_t> limit_with(const std::string& groups, std::map<std:
   return runtime::cgroup_memory_max(root.path());
 }
 
+TEST_CASE("the lowest CPU quota of either cgroup version counts") {
+  const test::TempDirectory root;
+  write_cgroups(root, "0::/a/b", {{"a/b/cpu.max", "max 100000"}});
+  CHECK_FALSE(runtime::cgroup_processors_max(root.path()));
+  write_cgroups(root, "0::/a/b", {{"a/cpu.max", "650000 100000"}, {"cpu.max", "900000 100000"}});
+  CHECK(runtime::cgroup_processors_max(root.path()) == 6);
+  write_cgroups(root, "5:cpuset:/other\n4:cpu,cpuacct:/a",
+                {{"cpu/cpu.cfs_quota_us", "-1"},
+                 {"cpu/cpu.cfs_period_us", "1000"},
+                 {"cpu/a/cpu.cfs_quota_us", "4000"},
+                 {"cpu/a/cpu.cfs_period_us", "1000"}});
+  CHECK(runtime::cgroup_processors_max(root.path()) == 4);
+}
+
 TEST_CASE("enabled and running services divide the limit of their slice") {
   const test::TempDirectory root;
   const std::string own = "0::/k.slice/kvnode@a.service";
@@ -48,6 +63,7 @@ TEST_CASE("enabled and running services divide the limit of their slice") {
   write_cgroups(root, own, {{"k.slice/kvnode@a.service/memory.max", "2000"}});
   CHECK(runtime::memory_sharers(root.path()) == 1);
   CHECK(runtime::cgroup_memory_max(root.path(), 3) == 2000);
+  CHECK(runtime::cgroup_memory_max(root.path(), 4, 4) == 500);
 
   write_cgroups(root, "0::/user.slice", {});
   CHECK(runtime::memory_sharers(root.path()) == 1);

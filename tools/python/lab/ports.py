@@ -44,4 +44,11 @@ def free_ports() -> Iterator[int]:
         yield from filter(is_free, range(block, block + BLOCK))
 
 
+def free_block() -> int:
+    """Returns the first of BLOCK consecutive ports, for nodes that derive theirs."""
+    blocks = quiet_blocks()
+    random.shuffle(blocks)
+    return next(block for block in filter(claim, blocks) if all(map(is_free, range(block, block + BLOCK))))
+
+
 PORTS = free_ports()

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+
+#include "runtime/config/settings.hpp"
+
+namespace starling::runtime {
+
+/// From `outside` on, a node's loop runs, and a later state serves clients better.
+enum class NodeState : std::uint8_t {
+  absent,    ///< not in the layout, or it has left the cluster
+  down,      ///< starting, crashed or frozen
+  stopping,  ///< it has been asked to stop
+  outside,   ///< no member yet, or no longer
+  unready,   ///< a member that fails its readiness probe
+  ready,
+};
+
+/// The states of a machine's nodes, in memory that they share with their launcher. A running node writes only its own
+/// entry, and the launcher only those of nodes that do not run.
+class Board {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  struct Entry {
+    std::atomic<NodeState> state{};
+    std::atomic<Clock::time_point> heartbeat{};
+    std::atomic<bool> has_started{};  ///< it has served, or waits for an operator
+  };
+  static_assert(std::atomic<Clock::time_point>::is_always_lock_free, "a lock would not work between processes");
+
+  /// Returns a board that later child processes share. It lasts as long as the process.
+  static Board& create_shared();
+
+  Entry& operator[](std::uint32_t number) { return entries_.at(number - 1); }
+
+  /// Returns the node's state, which is `down` without a recent heartbeat.
+  NodeState state_of(std::uint32_t number, Clock::time_point now) const;
+  /// Returns whether the node should accept connections at the shared addresses: no other node serves better.
+  bool should_accept(std::uint32_t number, NodeState state, Clock::time_point now) const;
+  /// Returns the number of a node that makes the machine unready, or 0. A node outside the ring does not, or a join or
+  /// a leave on all machines would take them all out of a load balancer.
+  std::uint32_t find_unready(Clock::time_point now) const;
+
+ private:
+  std::array<Entry, node_count_max> entries_;
+};
+
+}  // namespace starling::runtime
