@@ -20,13 +20,15 @@ from lab.counters import Device, descendants  # noqa: E402
 from lab.nodes import wait_until  # noqa: E402
 from lab.programs import SOURCE  # noqa: E402
 from measure.compare import cold, cold_tables, sorted_collections  # noqa: E402
-from measure.compare.docs import BLOCK, PAGES  # noqa: E402
+from measure.compare.docs import BLOCK, PAGES, command  # noqa: E402
 from measure.compare.loads import LOADS  # noqa: E402
+from measure.compare.main import parse  # noqa: E402
 from measure.compare.stores.starling import Starling  # noqa: E402
 
 COLD_BLOCKS = {"cold-run", *cold_tables.BLOCKS}
 REDIS_PORT_BLOCKS = {"redis-port-run", "redis-port"}
 COLLECTIONS_BLOCKS = {"collections-run", *sorted_collections.BLOCKS}
+COUNTS_BLOCKS = {"counts-run", "counts"}
 
 
 class Compare(unittest.TestCase):
@@ -155,12 +157,21 @@ class WriteDocs(unittest.TestCase):
             self.assertRegex(printed, rf"\| {load}, 64 connections \| Starling before \| \d")
         after = self.pages()
         self.assertEqual(BLOCK.sub("", after), BLOCK.sub("", self.before))
-        self.assertEqual(self.stale_blocks(), COLD_BLOCKS | REDIS_PORT_BLOCKS | COLLECTIONS_BLOCKS)
+        self.assertEqual(self.stale_blocks(), COLD_BLOCKS | REDIS_PORT_BLOCKS | COLLECTIONS_BLOCKS | COUNTS_BLOCKS)
+        self.assertRegex(after, r"\| atomic write, 64 connections( \| [\d.,]+ \| [\d.,]+ \| [\d.]+×){2} \|")
         self.assertNotIn(os.environ["KVNODE"], after)
         self.assertRegex(after, r"watcher, p50 and p99: \d")
         baseline, value, ratio = (float(cell.replace(",", "")) for cell in re.search(
             r"\| Atomic key: write, 64 connections; CPU, µs \| ([\d.,]+) \| ([\d.,]+) \| ([\d.]+)× \|", after).groups())
         self.assertAlmostEqual(value / baseline / ratio, 1, delta=0.05)
+
+    def test_one_command_runs_every_mode_with_its_own_defaults(self):
+        runs = parse(["--all", "--write-docs", "--against", os.environ["KVNODE"]])
+        self.assertLessEqual({"redis", "etcd"}, set(runs[0].stores))
+        self.assertEqual([re.sub(r"tools/compare |--write-docs | \S+/kvnode", "", command(run)) for run in runs], [
+            "--keys 50000 --time 1 --rounds 3 --against", "--counts --rounds 1 --against",
+            "--redis-port --keys 20000 --time 1 --rounds 3", "--collections --keys 1000000 --time 1 --rounds 3",
+            "--cold --keys 500000 --time 1.5 --rounds 3"])
 
     def test_a_failed_run_changes_no_page(self):
         self.assertIn("the pages are unchanged", self.compare("--against", "/bin/echo", status=1))
@@ -169,6 +180,8 @@ class WriteDocs(unittest.TestCase):
     def test_mistakes_are_reported_before_the_run(self):
         self.assertIn("neither --atomic", self.compare("--atomic", status=2))
         self.assertIn("--cold takes only", self.compare("--cold", status=2))
+        self.assertIn("--counts takes only", self.compare("--counts", status=2))
+        self.assertIn("need --counts", self.compare("--record-budget", status=2))
         (self.tree / "README.md").write_text("no markers")
         self.assertRegex(self.compare(status=1), r"^compare: .*generated: headlines")
 

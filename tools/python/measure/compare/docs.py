@@ -7,9 +7,11 @@ import shlex
 import textwrap
 from collections.abc import Iterable
 
+from lab.nodes import KVNODE
 from lab.programs import SOURCE, execute, succeeds, version
-from measure.compare.loads import (ATOMIC_PUT, DEEP_GET, DEEP_PUT, GET, LOADS, LONE_ATOMIC_PUT, LONE_PUT, OPERATIONS,
-                                   PUT, REDIS_PAIRS, VALUES, WIDE_PUT)
+from measure.compare.builds import is_profile_guided
+from measure.compare.loads import (ATOMIC_PUT, CAS, DEEP_GET, DEEP_PUT, GET, LOADS, LONE_ATOMIC_PUT, LONE_PUT,
+                                   OPERATIONS, PUT, REDIS_PAIRS, VALUES, WIDE_PUT)
 from measure.compare.report import Results, Stores, short, whole
 from measure.tables import markdown, number, ratio
 
@@ -19,15 +21,17 @@ BLOCK = re.compile(r"<!-- generated: (\S+) -->.*?<!-- end -->", re.DOTALL)
 # Plain writes run again beside the atomic ones, because only turns that are close in time can be compared.
 PLAIN_PUT, LONE_PLAIN_PUT = (load._replace(name=f"plain {load.name}") for load in (PUT, LONE_PUT))
 ATOMIC = [PLAIN_PUT, ATOMIC_PUT, LONE_PLAIN_PUT, LONE_ATOMIC_PUT, *OPERATIONS]
-REDIS_SET, ATOMIC_GET = REDIS_PAIRS[0][0], REDIS_PAIRS[1][1]
+REDIS_SET = REDIS_PAIRS[0][0]
+REDIS_GET, ATOMIC_GET = REDIS_PAIRS[1]
 LARGER = [load for load in VALUES if load.value_bytes > PUT.value_bytes]
 SERIES = [LOADS, ATOMIC, LARGER]
 LOADS_OF = {
     "log": LOADS + ATOMIC + LARGER,
     "redis": LOADS + LARGER,
+    "etcd": [*LOADS, CAS],
     "tls": [PUT, DEEP_PUT, GET, DEEP_GET],
     "before-sync": [LONE_PUT, WIDE_PUT],
-    "against": [PUT, DEEP_PUT, GET, DEEP_GET, ATOMIC_PUT, ATOMIC_GET, REDIS_SET],
+    "against": [PUT, DEEP_PUT, GET, DEEP_GET, ATOMIC_PUT, ATOMIC_GET, REDIS_SET, REDIS_GET],
 }
 HEADLINES = {PUT: "Writes, 64 connections", DEEP_PUT: "Pipelined writes",
              GET: "Reads, 64 connections (Starling asks two replicas)"}
@@ -37,11 +41,18 @@ def compared(label: str, baseline: float | None, value: float | None) -> list[st
     return [label, number(baseline), number(value), number(ratio(value, baseline), "×")]
 
 
-def blocks(measured: Stores, run: str) -> dict[str, str]:
-    """Returns each block's text by its name. A figure that was not measured is a dash."""
+def beside_older(log: Results, older: Results, release: str) -> str:
+    return markdown(["", f"CPU in {release}, µs", "Now", "Ratio", f"Per s in {release}", "Now", "Ratio"], (
+        compared(load.name, older.median(load, "cpu"), log.median(load, "cpu"))
+        + compared("", older.median(load, "rate"), log.median(load, "rate"))[1:] for load in LOADS_OF["against"]))
+
+
+def blocks(measured: Stores, run: str, older: str | None = None) -> dict[str, str]:
+    """Returns each block's text by its name. An unmeasured figure is a dash. `older` is the version of --against."""
     stores = collections.defaultdict(Results, measured)
-    log, redis = stores["log"], stores["redis"]
+    log, redis, etcd = stores["log"], stores["redis"], stores["etcd"]
     both = {"log": log, "redis": redis}
+    three = both | {"etcd": etcd}
 
     def with_option(store: str, figure: str, label: str) -> list[list[str]]:
         return [compared(label.format(load.name), log.median(load, figure), stores[store].median(load, figure))
@@ -54,12 +65,13 @@ def blocks(measured: Stores, run: str) -> dict[str, str]:
         "run": run,
         "headlines": "The table compares three nodes with three copies of each value to Redis Cluster with two. "
                      f"Both sync every write.\n\n{headlines}",
-        "side-by-side": f"{whole(both, LOADS)}\n\nMemory of all servers: Starling {number(log.resident, ' MiB')}, "
-                        f"Redis Cluster {number(redis.resident, ' MiB')}.",
+        "side-by-side": f"{whole(three, LOADS)}\n\nMemory of all servers: Starling {number(log.resident, ' MiB')}, "
+                        f"Redis Cluster {number(redis.resident, ' MiB')}, etcd {number(etcd.resident, ' MiB')}.",
+        "older-release": beside_older(log, stores["against"], older) if older else "This run had no older release.",
         "value-sizes": short(both, LARGER),
         "delays": f"- From a write's acknowledgement to its watcher, p50 and p99: {log.watch_delay()}.\n"
                   f"- Longest pause of atomic writes after `kill -9` of a node: {number(log.pause, ' s')}.",
-        "operations": whole(both, OPERATIONS),
+        "operations": whole(three, OPERATIONS),
         "options": markdown(["Option, load and figure", "Without", "With", "Ratio"], [
             compared(f"Atomic key: {PUT.name}; CPU, µs", log.median(PLAIN_PUT, "cpu"), log.median(ATOMIC_PUT, "cpu")),
             compared(f"Atomic key: {LONE_PUT.name}; p50, ms", log.median(LONE_PLAIN_PUT, "p50"),
@@ -71,8 +83,8 @@ def blocks(measured: Stores, run: str) -> dict[str, str]:
 
 def command(arguments: argparse.Namespace) -> str:
     """Returns the command that repeats the run, without this machine's paths."""
-    words = ["tools/compare", "--write-docs", "--keys", str(arguments.keys), "--time", f"{arguments.time:g}",
-             "--rounds", str(arguments.rounds)]
+    sizes = [] if arguments.mode == "counts" else ["--keys", str(arguments.keys), "--time", f"{arguments.time:g}"]
+    words = ["tools/compare", "--write-docs", *sizes, "--rounds", str(arguments.rounds)]
     if arguments.mode:
         words.insert(1, f"--{arguments.mode}")
     elif {*arguments.stores, "against"} != set(LOADS_OF):
@@ -98,6 +110,10 @@ class Pages:
         self.paths = [arguments.write_docs / page for page in PAGES]
         self.command = command(arguments)
         self.build = f"Starling {version()} at {commit()}"
+        if is_profile_guided(KVNODE):
+            self.command = f"KVNODE=$(tools/optimise) {self.command}"
+            self.build += ", profile-guided build"
+        self.older = version(str(arguments.against.resolve())) if arguments.against else None
         marked = {name for path in self.paths for name in BLOCK.findall(path.read_text(encoding="utf-8"))}
         if missing := set(names) - marked:
             raise AssertionError(f"add '<!-- generated: {min(missing)} -->' and '<!-- end -->' to {' or '.join(PAGES)}")

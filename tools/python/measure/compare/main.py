@@ -1,6 +1,6 @@
 """Measures Starling beside Redis Cluster and etcd: the same load, in turns, on this machine.
 
-    tools/compare                            all of it; the tables are printed in the end, in Markdown
+    tools/compare                            the usual loads; the tables are printed in the end, in Markdown
     tools/compare --stores log redis         only these two
     tools/compare --stores log tls           the cost of TLS and permissions
     tools/compare --against OLD/kvnode       an older build of Starling too
@@ -9,21 +9,32 @@
     tools/compare --cold                     Starling alone, with ten times more data than cache
     tools/compare --redis-port               the Redis port against one redis-server with a replica
     tools/compare --collections              sorted collections against etcd's range reads and against plain keys
+    tools/compare --counts                   instructions and allocations per operation, which a busy machine can count
+    tools/compare --counts --record-budget   makes them the budget that the tests enforce
     tools/compare --write-docs               regenerates the figures of docs/reference/performance.md and README.md
-    tools/compare --cold --write-docs        regenerates only that mode's figures; likewise --redis-port, --collections
+    tools/compare --cold --write-docs        regenerates only that mode's figures; likewise the other modes
+    tools/compare --all --write-docs --against OLD/kvnode      regenerates the figures of all modes
 
 Redis and etcd are Debian's. They are unpacked into build/others, not installed: no service starts, none is touched."""
 
 import argparse
 import pathlib
+import shutil
 import sys
 
 from lab.programs import SOURCE
 
 STORES = ["log", "sqlite", "redis", "etcd"]
-DOCS_STORES = ["log", "tls", "before-sync", "redis"]
-MODE_DEFAULTS = {"cold": {"keys": 500_000, "time": 1.5}, "redis-port": {"keys": 20_000, "time": 1.0},
-                 "collections": {"keys": 1_000_000, "time": 1.0}}
+DOCS_STORES = ["log", "tls", "before-sync", "redis", "etcd"]
+MODE_DEFAULTS: dict[str, dict[str, float]] = {
+    "counts": {"rounds": 1},
+    "redis-port": {"keys": 20_000, "time": 1.0},
+    "collections": {"keys": 1_000_000, "time": 1.0},
+    "cold": {"keys": 500_000, "time": 1.5},
+}
+# The options of each mode, besides --rounds, --dir and --write-docs.
+MODE_OPTIONS = {"counts": ("against", "record_budget", "profiles"), "all": ("against",),
+                **dict.fromkeys(("redis-port", "collections", "cold"), ("keys", "time"))}
 
 
 def positive(text: str) -> int:
@@ -38,7 +49,7 @@ def seconds(text: str) -> float:
     return float(text)
 
 
-def parse() -> argparse.Namespace:
+def new_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="compare", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--stores", nargs="*", choices=[*STORES, "tls", "before-sync", "large-cache", "small-cache"],
@@ -63,6 +74,15 @@ def parse() -> argparse.Namespace:
     modes.add_argument("--collections", dest="mode", action="store_const", const="collections",
                        help="instead: YCSB's workload E against etcd, the last 20 of --keys items against a get, and "
                             "puts of items against plain ones. Changes the defaults to --keys 1000000 --time 1")
+    modes.add_argument("--counts", dest="mode", action="store_const", const="counts",
+                       help="instead: the instructions and allocations of each operation, over three nodes. Needs "
+                            "valgrind. Changes the default to --rounds 1, unless it records the budget")
+    modes.add_argument("--all", dest="mode", action="store_const", const="all",
+                       help="the usual loads and then the four modes above, each with its own defaults. Stops at the "
+                            "first that fails")
+    parser.add_argument("--record-budget", action="store_true", help="with --counts: rewrite tests/system/budget.json")
+    parser.add_argument("--profiles", type=pathlib.Path, metavar="DIR",
+                        help="with --counts: leave each operation's profiles there, for callgrind_annotate")
     parser.add_argument("--keys", type=positive, default=200_000, help="number of keys to preload (200000)")
     parser.add_argument("--rounds", type=positive, default=3, help="rounds to take the median of (3)")
     parser.add_argument("--time", type=seconds, default=4, help="seconds that each load lasts (4)")
@@ -75,23 +95,48 @@ def parse() -> argparse.Namespace:
                         help="run the loads of docs/reference/performance.md, and write their figures there and into "
                              "README.md, in this source tree or in TREE. Changes the defaults to --keys 50000 "
                              f"--time 1 --stores {' '.join(DOCS_STORES)}")
-    given = parser.parse_args()
-    if given.mode:
-        if given.stores is not STORES or given.against or given.atomic or given.no_values or given.only:
-            parser.error(f"--{given.mode} takes only --keys, --rounds, --time, --dir and --write-docs")
-        if given.mode in ("cold", "collections") and given.keys < 1000:
-            parser.error(f"--{given.mode} needs --keys 1000 or more")
-        parser.set_defaults(stores=[], **MODE_DEFAULTS[given.mode])
-    elif given.write_docs:
-        parser.set_defaults(stores=DOCS_STORES, keys=50_000, time=1)
-    arguments = parser.parse_args()
-    if arguments.write_docs and (arguments.atomic or arguments.no_values or set(arguments.stores) - set(DOCS_STORES)):
+    return parser
+
+
+def parse(words: list[str]) -> list[argparse.Namespace]:
+    """Returns the arguments of each run that the command line asks for."""
+    parser = new_parser()
+    defaults = vars(parser.parse_args([]))
+    parsed = vars(parser.parse_args(words, argparse.Namespace(**dict.fromkeys(defaults))))
+    given = {name: value for name, value in parsed.items() if value is not None}
+
+    def options_of(mode: str) -> tuple[str, ...]:
+        return (*MODE_OPTIONS[mode], "rounds", "dir", "write_docs")
+
+    def usual_run() -> argparse.Namespace:
+        own = {"stores": DOCS_STORES, "keys": 50_000, "time": 1} if "write_docs" in given else {}
+        return argparse.Namespace(**defaults | own | given)
+
+    def run_of(mode: str) -> argparse.Namespace:
+        own = {} if "record_budget" in given else MODE_DEFAULTS[mode]
+        options = {name: value for name, value in given.items() if name in options_of(mode)}
+        return argparse.Namespace(**defaults | own | options | {"mode": mode})
+
+    mode = given.pop("mode", None)
+    if mode and given.keys() - options_of(mode):
+        parser.error(f"--{mode} takes only " + ", ".join(f"--{name.replace('_', '-')}" for name in options_of(mode)))
+    if not mode and given.keys() & {"record_budget", "profiles"}:
+        parser.error("--record-budget and --profiles need --counts")
+    if mode in ("cold", "collections") and run_of(mode).keys < 1000:
+        parser.error(f"--{mode} needs --keys 1000 or more")
+    if "write_docs" in given and (given.keys() & {"atomic", "no_values"} or {*usual_run().stores} - {*DOCS_STORES}):
         parser.error(f"--write-docs takes neither --atomic nor --no-values, and no stores but {', '.join(DOCS_STORES)}")
-    return arguments
+    if mode == "all":
+        return [usual_run(), *map(run_of, MODE_DEFAULTS)]
+    return [run_of(mode) if mode else usual_run()]
 
 
 def main() -> int:
-    arguments = parse()
+    runs = parse(sys.argv[1:])
+    arguments = runs[0]
+    for tool in ("valgrind", "fio") if len(runs) > 1 else ():  # now, instead of after the first runs
+        if not shutil.which(tool):
+            sys.exit(f"compare: --all needs {tool}; on Debian, 'apt install {tool}' brings it")
     if arguments.against and not arguments.against.is_file():
         sys.exit(f"compare: there is no program {arguments.against}")
     if not arguments.dir.is_dir():
@@ -100,4 +145,7 @@ def main() -> int:
         from measure.compare.run import run
     except ModuleNotFoundError as missing:
         sys.exit(f"compare: Python lacks {missing.name}; on Debian, 'apt install python3-{missing.name}' brings it")
-    return run(arguments)
+    for arguments in runs:
+        if status := run(arguments):
+            return status
+    return 0

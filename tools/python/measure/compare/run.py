@@ -15,6 +15,7 @@ from lab.counters import Background, Device, resident_bytes
 from lab.nodes import RpcError
 from lab.programs import has_flag, program
 from measure.compare import cold, cold_tables, docs, redis_benchmark, redis_port, report, sorted_collections
+from measure.compare.counts import mode as counts
 from measure.compare.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load, select
 from measure.compare.outage import longest_pause
 from measure.compare.report import say
@@ -29,7 +30,8 @@ from measure.runner import workspace
 
 Start = Callable[[pathlib.Path], Store]
 MODES = {"cold": (cold_tables.BLOCKS, cold.measure), "redis-port": (redis_port.BLOCKS, redis_port.measure),
-         "collections": (sorted_collections.BLOCKS, sorted_collections.measure)}
+         "collections": (sorted_collections.BLOCKS, sorted_collections.measure),
+         "counts": (counts.BLOCKS, counts.measure)}
 CACHE_FOR_A_KEY = 512  # bytes for the entry, garbage awaiting compaction, and the digest
 
 
@@ -213,7 +215,7 @@ def run_side_by_side(arguments: argparse.Namespace, directory: pathlib.Path) -> 
     if pages:
         if not comparison.complete or not comparison.has_figures():
             raise AssertionError("the run is incomplete, so the pages are unchanged")
-        pages.write(docs.blocks(comparison.results, pages.describe_run(comparison.conditions())))
+        pages.write(docs.blocks(comparison.results, pages.describe_run(comparison.conditions()), pages.older))
     return 0 if comparison.complete else 1
 
 
