@@ -117,7 +117,7 @@ foreach package : ['drivers', 'faults', 'recipes', 'report', 'trial', 'workloads
 endforeach
 foreach package : ['python/lab', 'python/measure', 'python/chaos', '../src/python/starling']
   install_subdir(package, install_dir: share / 'starling', exclude_directories: left_out,
-    exclude_files: ['backup_cost.py', 'repair_table.py'])
+    exclude_files: ['backup_cost.py', 'pipelines.py', 'repair_table.py', 'training.py'])
 endforeach
 to_prefix = ''
 foreach _ : get_option('bindir').split('/')

@@ -49,6 +49,8 @@ foreach priority, subjects : {
   endforeach
 endforeach
 
+test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
+test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
 test('system phpredis', python, args: [files('phpredis_test.py'), 'Scalars'], kwargs: deep_system_test)
 test('phpredis raises the refusal of a command that returns an array', python, args: [files('phpredis_test.py'), 'Arrays'],
