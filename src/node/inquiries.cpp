@@ -6,6 +6,7 @@
 #include "base/transfer_time.hpp"
 #include "health/judge/can_stop.hpp"
 #include "node/status.hpp"
+#include "ring/slices.hpp"
 
 namespace starling::node {
 
@@ -15,6 +16,7 @@ Bytes encode_for_clients(const ring::Ring& ring) {
   ring::RingParts parts = ring.parts();
   parts.policy = {};
   if (ring::names_machines(parts.members)) parts.policy.upgrade = ring::Feature::machines.since.upgrade;
+  if (ring::has_slices(parts.members)) parts.policy.upgrade = ring::Feature::slices.since.upgrade;
   for (const auto list : ring.write_lists({0}))  // only a ring with a policy may have lists longer than N
     parts.replicas = std::max(parts.replicas, static_cast<std::uint32_t>(list.size()));
   const auto stripped = ring::Ring::make(std::move(parts));
