@@ -39,7 +39,7 @@ class SlotTable {
   }
 
   /// Null for what is no longer there. Good until the next insert().
-  [[gnu::always_inline]] T* find(std::uint64_t number) {
+  T* find(std::uint64_t number) {
     const std::uint32_t slot = slot_of(number);
     return slot < slots_.size() && slots_[slot].item && slots_[slot].number == number ? &*slots_[slot].item : nullptr;
   }
@@ -82,7 +82,7 @@ class SlotTable {
     std::optional<T> item;
   };
 
-  void fetch(std::uint32_t slot) const { prefetch_object(slots_[slot]); }
+  void fetch(std::uint32_t slot) const { prefetch(&slots_[slot], sizeof(Slot)); }
   std::uint64_t name(std::uint32_t slot) { return slots_[slot].number = next_++ << slot_bits | slot; }
 
   std::vector<Slot> slots_;

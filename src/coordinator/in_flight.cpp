@@ -187,9 +187,11 @@ Progress InFlight::begin_next_stage(Work& work, Step& step) {
   return std::visit([&](auto& request) { return request.begin(step); }, work.request);
 }
 
-void InFlight::arm_at(Instant at, port::Outbox& out) {
-  armed_ = at;
-  out.arm({port::Room::coordinator, ++timer_}, at);
+void InFlight::arm_timer(port::Outbox& out) {
+  const auto earliest = wakes_.earliest();
+  if (!earliest || (armed_ && *armed_ <= *earliest)) return;
+  armed_ = earliest;
+  out.arm({port::Room::coordinator, ++timer_}, *earliest);
 }
 
 }  // namespace starling::coordinator

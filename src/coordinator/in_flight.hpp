@@ -143,10 +143,7 @@ class InFlight {
   void let_listen(Work& work);
   Progress begin_next_stage(Work& work, Step& step);
   void wake(std::uint64_t number, const View& view, port::Outbox& out);
-  void arm_timer(port::Outbox& out) {
-    if (const auto earliest = wakes_.earliest(); earliest && (!armed_ || *earliest < *armed_)) arm_at(*earliest, out);
-  }
-  void arm_at(Instant at, port::Outbox& out);
+  void arm_timer(port::Outbox& out);
 
   Config config_;
   NodeId self_;

@@ -19,11 +19,7 @@ class Quorum {
     std::uint32_t voters{};
     std::uint32_t needed{};
 
-    bool is_met_by(std::uint32_t some) const {
-      some &= voters;
-      for (std::uint32_t counted = 1; counted < needed; ++counted) some &= some - 1;
-      return some != 0;
-    }
+    bool is_met_by(std::uint32_t some) const { return count(some & voters) >= needed; }
   };
 
   /// One list.

@@ -4,8 +4,9 @@
 
 namespace starling::coordinator {
 
-void WakeQueue::push(std::uint32_t slot, Instant at) {
+void WakeQueue::want(std::uint32_t slot, Instant at) {
   if (slot >= wanted_.size()) wanted_.resize(slot + 1);
+  if (wanted_[slot] && *wanted_[slot] <= at) return;
   wanted_[slot] = at;
   heap_.push_back({at, slot});
   std::push_heap(heap_.begin(), heap_.end(), later);
@@ -21,6 +22,11 @@ std::optional<std::uint32_t> WakeQueue::pop(Instant now) {
     return due.slot;
   }
   return std::nullopt;
+}
+
+std::optional<Instant> WakeQueue::earliest() const {
+  if (heap_.empty()) return std::nullopt;
+  return heap_.front().at;
 }
 
 }  // namespace starling::coordinator

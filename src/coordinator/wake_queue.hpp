@@ -15,19 +15,16 @@ namespace starling::coordinator {
 class WakeQueue {
  public:
   /// The slot is looked at no later than `at`.
-  void want(std::uint32_t slot, Instant at) {
-    if (slot >= wanted_.size() || !wanted_[slot] || at < *wanted_[slot]) push(slot, at);
-  }
+  void want(std::uint32_t slot, Instant at);
   /// A slot that is due, taken from the queue.
   std::optional<std::uint32_t> pop(Instant now);
-  std::optional<Instant> earliest() const { return heap_.empty() ? std::nullopt : std::optional(heap_.front().at); }
+  std::optional<Instant> earliest() const;
 
  private:
   struct Entry {
     Instant at;
     std::uint32_t slot{};
   };
-  void push(std::uint32_t slot, Instant at);
   static bool later(const Entry& a, const Entry& b) { return a.at != b.at ? a.at > b.at : a.slot > b.slot; }
 
   std::vector<Entry> heap_;

@@ -71,7 +71,7 @@ void Control::account(std::size_t first, const port::Peers& peers, Instant now, 
   }
 }
 
-[[gnu::always_inline]] bool Control::account(const port::Store& store, Instant now, port::Outbox& out) {
+bool Control::account(const port::Store& store, Instant now, port::Outbox& out) {
   const bool is_scan = std::holds_alternative<storage::Scan>(store.command);
   if (is_scan || std::holds_alternative<storage::Get>(store.command)) {
     ReadBacklog& backlog = is_scan ? scans_ : gets_;
@@ -80,7 +80,7 @@ void Control::account(std::size_t first, const port::Peers& peers, Instant now, 
     const bool is_refused = backlog.is_too_long(now, ticket.room == port::Room::atomic ? 2 : 1) &&
                             serves_requests(ticket) && !planted(Bug::reads_not_limited);
     if (is_refused)
-      keep_from_disk(ticket, backlog, now, out);
+      refused_reads_.push_back({ticket, std::unexpected(refuse_read(backlog, now, out))});
     else
       backlog.on_submitted(ticket, now, last_store_);
     return is_refused;
@@ -93,10 +93,6 @@ void Control::account(std::size_t first, const port::Peers& peers, Instant now, 
   disk_.window.mark(++last_mark_, now);
   disk_marks_.push_back({store.ticket, last_mark_});
   return false;
-}
-
-void Control::keep_from_disk(port::Ticket read, const ReadBacklog& backlog, Instant now, port::Outbox& out) {
-  refused_reads_.push_back({read, std::unexpected(refuse_read(backlog, now, out))});
 }
 
 port::StorageAnswered Control::take_refused_read() {
@@ -131,8 +127,7 @@ void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
   if (!last_store_ && disk_marks_.empty()) disk_.window.on_drained();
 }
 
-[[gnu::always_inline]] bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant now,
-                                             port::Outbox& out) {
+bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out) {
   const std::uint64_t work = work_of(send.message);
   if (work == 0) return false;
   const NodeId to = send.to;
@@ -145,15 +140,10 @@ void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
   const bool background = is_background(send.message);
   const bool is_reply = !background && send.deadline != Instant() && !planted(Bug::replies_not_limited);
   const bool may_pass = background ? peer.link.admit_background(work, now) : !is_reply || peer.link.admits_request(now);
-  if (may_pass)
+  if (may_pass) {
     add_load(to, peer, work, now, out);
-  else
-    hold(send, peer, work, is_reply, now);
-  return !may_pass;
-}
-
-void Control::hold(port::SendMessage& send, Peer& peer, std::uint64_t work, bool is_reply, Instant now) {
-  const NodeId to = send.to;
+    return false;
+  }
   const Instant deadline = send.deadline;
   Waiter waiter{work, nullptr, to};
   waiter.then = [this, &peer, to, work, message = std::move(send.message)](
@@ -168,10 +158,10 @@ void Control::hold(port::SendMessage& send, Peer& peer, std::uint64_t work, bool
   else
     peer.link.hold_background(std::move(waiter));
   peers_changed_ = true;
+  return true;
 }
 
-[[gnu::always_inline]] void Control::add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now,
-                                              port::Outbox& out) {
+void Control::add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out) {
   Window& link = peer.link.window;
   link.on_sent(work);
   peer.replica.window.on_sent(work);

@@ -131,14 +131,11 @@ class Control {
     return peer != nullptr ? (peer->*question)(now) : Answer();
   }
   /// These return whether they have taken the effect.
-  inline bool account(const port::Store& store, Instant now, port::Outbox& out);
-  inline bool account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out);
-  /// Takes the message, which waits for the link.
-  [[gnu::noinline]] void hold(port::SendMessage& send, Peer& peer, std::uint64_t work, bool is_reply, Instant now);
-  [[gnu::noinline]] void keep_from_disk(port::Ticket read, const ReadBacklog& backlog, Instant now, port::Outbox& out);
+  bool account(const port::Store& store, Instant now, port::Outbox& out);
+  bool account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out);
   void mark_loop(Instant now, port::Outbox& out);
-  [[gnu::noinline]] void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
-  inline void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
+  void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
+  void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
   bool release(Gate& gate, const port::View& view, port::Outbox& out);
   void shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out);
   Error refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out);

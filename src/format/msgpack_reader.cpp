@@ -2,7 +2,7 @@
 
 namespace starling::wire {
 
-[[gnu::flatten]] BytesView Reader::skip() {
+BytesView Reader::skip() {
   const BytesView from = rest_;
   // Counts instead of recursing, so that depth costs nothing.
   for (std::uint64_t wanted = 1; wanted > 0 && ok_; --wanted) {

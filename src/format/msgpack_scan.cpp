@@ -10,15 +10,7 @@ void MsgpackScan::restart() {
   open_.clear();
 }
 
-namespace {
-
-[[gnu::cold, gnu::noinline]] auto beyond_limit(const char* before, std::size_t limit, const char* after) {
-  return fail(ErrorCode::malformed, before + std::to_string(limit) + after);
-}
-
-}  // namespace
-
-[[gnu::flatten]] Result<std::optional<std::size_t>> MsgpackScan::advance(BytesView bytes) {
+Result<std::optional<std::size_t>> MsgpackScan::advance(BytesView bytes) {
   while (wanted_ > 0) {
     if (at_ >= bytes.size()) return std::nullopt;
     const Head head = read_head(bytes.substr(at_));
@@ -28,10 +20,12 @@ namespace {
     const std::uint64_t others = wanted_ - 1;
     wanted_ = others + head.items();
     // Every value still to come takes at least a byte.
-    if (at_ + wanted_ > limits_.bytes_max) return beyond_limit("longer than the limit of ", limits_.bytes_max, " bytes");
+    if (at_ + wanted_ > limits_.bytes_max)
+      return fail(ErrorCode::malformed, "longer than the limit of " + std::to_string(limits_.bytes_max) + " bytes");
     if (head.kind == Kind::array || head.kind == Kind::map) {
       while (!open_.empty() && open_.back() > others) open_.pop_back();
-      if (open_.size() == limits_.depth_max) return beyond_limit("nested deeper than ", limits_.depth_max, "");
+      if (open_.size() == limits_.depth_max)
+        return fail(ErrorCode::malformed, "nested deeper than " + std::to_string(limits_.depth_max));
       open_.push_back(others);
     }
   }

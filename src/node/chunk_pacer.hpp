@@ -43,9 +43,6 @@ class ChunkPacer {
   /// Returns true if it takes the event, which on_timer() returns later.
   bool holds_back(port::ClientAsked& asked, const Step& step);
   bool holds_back(port::MessageArrived& arrived, const Step& step);
-  static bool may_hold(const port::MessageArrived& arrived) {
-    return std::holds_alternative<wire::MergeRequest>(arrived.message);
-  }
   /// Returns the delayed event for this timer, if any.
   std::optional<Held> on_timer(port::Ticket ticket);
   /// Drops that peer's writes. It may restart without them, and would reuse their dots if this node confirmed its

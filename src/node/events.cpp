@@ -9,10 +9,17 @@ namespace starling::node {
 
 namespace {
 
-bool is_atomic_round(const wire::Message& message) {
-  return std::visit(
-      []<class T>(const T&) { return atomic::Message<T> && !port::OneOf<T, wire::AtomicSync, wire::AtomicSyncReply>; },
-      message);
+template <class T>
+bool is_step_of_request(const T& message) {
+  if constexpr (port::OneOf<T, wire::ReadReply, wire::MergeReply, wire::ScanReply>)
+    return !message.error && port::asker_of(message.request) == port::Room::coordinator;
+  else if constexpr (std::same_as<T, wire::ForwardReply>)
+    return !message.result.error;
+  else if constexpr (atomic::Message<T>)
+    return !port::OneOf<T, wire::AtomicSync, wire::AtomicSyncReply>;
+  else
+    return port::OneOf<T, wire::ReadRequest, wire::MergeRequest, wire::ScanRequest, wire::ForwardWrite, wire::FlowMark,
+                       wire::FlowAck>;
 }
 
 /// Calls `visit` with the key of each item that a command has written.
@@ -42,17 +49,7 @@ bool is_routine(const port::Event& event) {
             (stored->ticket.room == Room::atomic &&
              !(stored->answer && std::holds_alternative<storage::CheckActorsAnswer>(*stored->answer))));
   const auto* arrived = std::get_if<port::MessageArrived>(&event);
-  if (arrived == nullptr) return false;
-  const auto is_for_coordinator = [](const auto* reply) {
-    return reply != nullptr && !reply->error && port::asker_of(reply->request) == Room::coordinator;
-  };
-  const wire::Message& message = arrived->message;
-  return std::holds_alternative<wire::ReadRequest>(message) || std::holds_alternative<wire::MergeRequest>(message) ||
-         std::holds_alternative<wire::ScanRequest>(message) || std::holds_alternative<wire::FlowMark>(message) ||
-         std::holds_alternative<wire::FlowAck>(message) ||
-         is_for_coordinator(std::get_if<wire::ScanReply>(&message)) ||
-         is_for_coordinator(std::get_if<wire::ReadReply>(&message)) ||
-         is_for_coordinator(std::get_if<wire::MergeReply>(&message)) || is_atomic_round(message);
+  return arrived != nullptr && std::visit([](const auto& one) { return is_step_of_request(one); }, arrived->message);
 }
 
 template <class Event>
@@ -64,11 +61,6 @@ bool EventDispatch::is_held_back(Event& event) const {
 template <class Event>
 void EventDispatch::admit(Event&& event) const {
   if (!rooms.cluster || !must_wait(event, rooms.cluster->flow, now, out)) return begin(std::move(event));
-  wait_at_gate(std::move(event));
-}
-
-template <class Event>
-void EventDispatch::wait_at_gate(Event&& event) const {
   const auto resume = [&node = rooms](Event&& held, Instant later, port::Outbox& effects) {
     EventDispatch{node, later, effects}.begin(std::move(held));
   };
@@ -76,14 +68,13 @@ void EventDispatch::wait_at_gate(Event&& event) const {
 }
 
 void EventDispatch::operator()(port::MessageArrived&& event) {
-  if (event.from == rooms.boot.node && rooms.cluster) return on_local(*rooms.cluster, std::move(event));
-  if (!ChunkPacer::may_hold(event) || !is_held_back(event)) admit(std::move(event));
-}
-
-void EventDispatch::on_local(Cluster& cluster, port::MessageArrived&& event) const {
-  if (auto* outcome = std::get_if<wire::AtomicOutcome>(&event.message))
-    return cluster.coordinator.on_message(event.from, std::move(*outcome), cluster.view(now), out);
-  cluster.atomic.on_message(event.from, std::move(event.message), cluster.view(now), out);
+  if (event.from == rooms.boot.node && rooms.cluster) {  // see Outbox::send_locally()
+    Cluster& cluster = *rooms.cluster;
+    if (auto* outcome = std::get_if<wire::AtomicOutcome>(&event.message))
+      return cluster.coordinator.on_message(event.from, std::move(*outcome), cluster.view(now), out);
+    return cluster.atomic.on_message(event.from, std::move(event.message), cluster.view(now), out);
+  }
+  if (!is_held_back(event)) admit(std::move(event));
 }
 
 void EventDispatch::begin(port::MessageArrived&& event) const {
@@ -131,11 +122,9 @@ void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
 }
 
 void EventDispatch::operator()(port::StorageAnswered&& event) {
-  if (!event.answer && event.answer.error().code == ErrorCode::storage_failed) return on_failed(std::move(event));
-  on_stored(std::move(event));
-}
-
-void EventDispatch::on_stored(port::StorageAnswered&& event) const {
+  const std::optional<Error> failed = !event.answer && event.answer.error().code == ErrorCode::storage_failed
+                                          ? std::optional(event.answer.error())
+                                          : std::nullopt;
   rooms.disk.on_stored(event.ticket, event.answer, rooms.tickets, now, out);
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
@@ -151,13 +140,9 @@ void EventDispatch::on_stored(port::StorageAnswered&& event) const {
     rooms.founding.on_stored(event.ticket, event.answer, now, out);
   else if (rooms.cluster)
     on_stored(*rooms.cluster, event.ticket, std::move(event.answer));
-}
-
-void EventDispatch::on_failed(port::StorageAnswered&& event) const {
-  const std::string cause = event.answer.error().message;
-  on_stored(std::move(event));
-  out.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, cause);
-  rooms.halt("storage failed, and the outcome of the last writes is unknown until a restart: " + cause +
+  if (!failed) return;
+  out.notice(port::NoticeKind::storage_poisoned, port::Severity::error, {}, failed->message);
+  rooms.halt("storage failed, and the outcome of the last writes is unknown until a restart: " + failed->message +
                  ". Check the disk, then start the node again",
              out);
 }

@@ -29,16 +29,9 @@ struct EventDispatch {
   /// Begins the event, or lets it wait at a gate.
   template <class Event>
   void admit(Event&& event) const;
-  template <class Event>
-  [[gnu::noinline]] void wait_at_gate(Event&& event) const;
-  /// Delivers a message of Outbox::send_locally().
-  [[gnu::noinline]] void on_local(Cluster& cluster, port::MessageArrived&& event) const;
   void begin(port::MessageArrived&& event) const;
   void begin(port::ClientAsked&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;
-  void on_stored(port::StorageAnswered&& event) const;
-  /// Delivers a failure of storage, and halts the node.
-  [[gnu::noinline]] void on_failed(port::StorageAnswered&& event) const;
   void on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const;
 };
 

@@ -30,7 +30,7 @@ class EventBatch {
   }
 
  private:
-  [[gnu::always_inline]] void react(port::Event&& event) {
+  void react(port::Event&& event) {
     const bool routine = rooms_.life == Rooms::Life::ready && is_routine(event);
     if (!routine) end_routine();
     if (rooms_.life == Rooms::Life::halted) return;
@@ -49,7 +49,7 @@ class EventBatch {
     heeded_ = out_.effects().size();
   }
 
-  [[gnu::noinline]] void react_to_own_event() {
+  void react_to_own_event() {
     flow::Control& flow = rooms_.cluster->flow;
     react(flow.has_refused_read() ? port::Event(flow.take_refused_read())
                                   : port::Event(port::MessageArrived{rooms_.boot.node, out_.take_local()}));

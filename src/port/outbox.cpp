@@ -32,6 +32,8 @@ template void Outbox::send(NodeId, wire::MergeRequest&&);
 template void Outbox::send(NodeId, wire::MergeReply&&);
 template void Outbox::send(NodeId, wire::AtomicAccept&&);
 template void Outbox::send(NodeId, wire::AtomicAccepted&&);
+template void Outbox::send(NodeId, wire::AtomicConfirm&&);
+template void Outbox::send(NodeId, wire::AtomicConfirmed&&);
 
 template <OneOf<storage::Get, storage::GetDigest, storage::Put, storage::Merge> Command>
 void Outbox::store(Ticket ticket, Command&& command) {

@@ -75,7 +75,7 @@ concept OneOf = (std::same_as<T, Kinds> || ...);
 
 template <class T>
 concept FrequentMessage = OneOf<T, wire::ReadRequest, wire::ReadReply, wire::MergeRequest, wire::MergeReply,
-                                wire::AtomicAccept, wire::AtomicAccepted>;
+                                wire::AtomicAccept, wire::AtomicAccepted, wire::AtomicConfirm, wire::AtomicConfirmed>;
 
 /// Where a step leaves its effects, in order. The driver drains it after each batch of events.
 class Outbox {

@@ -21,7 +21,7 @@ constexpr std::size_t kept_bytes = 256 * 1024;
 /// Bytes reserved per byte received, so that a frame's length alone claims no memory.
 constexpr std::size_t reserve_factor = 8;
 
-[[gnu::cold, gnu::noinline]] Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
+Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
   const BytesView words = words_at_peer_port(recognise(first_bytes));
   if (!words.empty()) return {ErrorCode::malformed, std::string(words)};
   return {ErrorCode::malformed, fmt::format("a frame of {} bytes; from 1 to {} are allowed here", length, limit)};

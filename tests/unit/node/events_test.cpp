@@ -29,6 +29,8 @@ TEST_CASE("every step of a get or a put that goes well is routine") {
   CHECK(is_routine_message(wire::MergeRequest{}));
   CHECK(is_routine_message(wire::ReadReply{}));
   CHECK(is_routine_message(wire::MergeReply{}));
+  CHECK(is_routine_message(wire::ForwardWrite{}));
+  CHECK(is_routine_message(wire::ForwardReply{}));
   CHECK(is_routine_answer(port::Room::coordinator, storage::Done{}));
   CHECK(is_routine_answer(port::Room::replica, storage::Done{}));
 }
@@ -37,6 +39,7 @@ TEST_CASE("a failure of a replica or of storage is no routine") {
   const Error full{ErrorCode::disk_full, "no room"};
   CHECK_FALSE(is_routine_message(wire::ReadReply{.error = full}));
   CHECK_FALSE(is_routine_message(wire::MergeReply{.error = full}));
+  CHECK_FALSE(is_routine_message(wire::ForwardReply{.result = {.error = full}}));
   CHECK_FALSE(is_routine_answer(port::Room::coordinator, std::unexpected(full)));
   CHECK_FALSE(is_routine_answer(port::Room::replica, std::unexpected(full)));
 }
