@@ -22,21 +22,12 @@ inline void store_fixed64(char* at, std::uint64_t value) {
   std::memcpy(at, &value, sizeof value);
 }
 
-inline std::size_t varint_size(std::uint64_t value) { return (static_cast<unsigned>(std::bit_width(value | 1)) + 6) / 7; }
-
-/// The high bits of a varint's first seven bytes. Clocks and request ids are longer, so these are handled as one word.
-inline constexpr std::uint64_t seven_continued = 0x0080'8080'8080'8080;
+inline std::size_t varint_size(std::uint64_t value) {
+  return value < 0x80 ? 1 : (static_cast<std::size_t>(std::bit_width(value)) + 6) / 7;
+}
 
 /// Writes varint_size() bytes, and returns their end.
 inline char* store_varint(char* at, std::uint64_t value) {
-  if (value >> 49 != 0) {
-    std::uint64_t word = (value & 0x0fff'ffff) | (value << 4 & 0x0fff'ffff'0000'0000);
-    word = (word & 0x0000'3fff'0000'3fff) | (word << 2 & 0x3fff'0000'3fff'0000);
-    word = (word & 0x007f'007f'007f'007f) | (word << 1 & 0x7f00'7f00'7f00'7f00);
-    store_fixed64(at, word | seven_continued);
-    at += 7;
-    value >>= 49;
-  }
   for (; value >= 0x80; value >>= 7) *at++ = static_cast<char>(value | 0x80);
   *at = static_cast<char>(value);
   return at + 1;
@@ -141,19 +132,9 @@ class ByteReader {
 
  private:
   [[gnu::noinline]] std::uint64_t long_varint() {
-    std::uint64_t word = 0;
-    if (rest_.size() >= sizeof word) std::memcpy(&word, rest_.data(), sizeof word);
-    word = little_endian(word);
-    if ((word & seven_continued) != seven_continued) return finish_varint<0>(0);
-    word = (word & 0x007f'007f'007f'007f) | (word & 0x0000'7f00'7f00'7f00) >> 1;
-    word = (word & 0x0000'3fff'0000'3fff) | (word & 0x3fff'0000'3fff'0000) >> 2;
-    return finish_varint<7>((word & 0x0fff'ffff) | word >> 32 << 28);
-  }
-  /// Reads a varint whose first `Known` bytes have given `value`.
-  template <std::size_t Known>
-  [[gnu::always_inline]] std::uint64_t finish_varint(std::uint64_t value) {
+    std::uint64_t value = 0;
 #pragma GCC unroll 10
-    for (std::size_t i = Known; i < varint_bytes_max; ++i) {
+    for (std::size_t i = 0; i < varint_bytes_max; ++i) {
       if (i == rest_.size()) break;
       const auto part = static_cast<std::uint8_t>(rest_[i]);
       value |= std::uint64_t{part & 0x7fU} << (7 * i);
