@@ -218,7 +218,7 @@ Bytes encode(const Object& object) {
   return bytes;
 }
 
-[[gnu::flatten]] void encode_into(Bytes& bytes, const Object& object) {
+void encode_into(Bytes& bytes, const Object& object) {
   bytes.clear();
   ByteWriter out(std::move(bytes), bytes_max(object));
   out.byte(format_version);
@@ -294,7 +294,7 @@ std::uint64_t skip_to_siblings(ByteReader& in) {
   return in.varint();
 }
 
-[[gnu::flatten]] Sibling read_sibling_head(ByteReader& in) {
+Sibling read_sibling_head(ByteReader& in) {
   Sibling sibling;
   read_head(in, sibling);
   return sibling;

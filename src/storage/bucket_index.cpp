@@ -55,7 +55,7 @@ void BucketIndex::prune() {
   }
 }
 
-[[gnu::flatten]] void BucketIndex::count(Id id, const RowTotals& change) {
+void BucketIndex::count(Id id, const RowTotals& change) {
   Space& space = spaces_[id];
   memory_bytes_ -= memory_of(space);
   space.totals = space.totals + change;

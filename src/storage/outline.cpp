@@ -101,7 +101,7 @@ std::optional<Bytes> outline_of(Token token, BytesView key, std::size_t row_byte
   return outline;
 }
 
-[[gnu::noinline]] std::optional<Bytes> outline_of(Token token, BytesView key, BytesView row) {
+std::optional<Bytes> outline_of(Token token, BytesView key, BytesView row) {
   return outline_of(token, key, row.size(), [&](std::size_t offset, std::size_t) { return row.substr(offset); });
 }
 
@@ -116,7 +116,7 @@ RowContent content_of(BytesView key, BytesView row) {
   return in.failed() ? RowContent{} : sum.content;
 }
 
-[[gnu::flatten]] RowContent content_of(BytesView key, const causal::Object& row) {
+RowContent content_of(BytesView key, const causal::Object& row) {
   ContentSum sum{ring::is_register(ring::classify(key))};
   for (const causal::Sibling& sibling : row.siblings) sum.add(sibling, sibling.value);
   return sum.content;

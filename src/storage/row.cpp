@@ -25,7 +25,7 @@ std::string readable(BytesView bytes) {
   return text;
 }
 
-[[gnu::cold]] Error damaged(BytesView key) {
+Error damaged(BytesView key) {
   return {ErrorCode::unavailable,
           fmt::format("the row of key {} is damaged on this replica, until it is fetched again", readable(key))};
 }

@@ -40,6 +40,7 @@ class Scheduler {
       if (attempts_[i].parked) keep({tickets[i], std::move(commands[i]), attempts_[i]});
       attempts_[i].reads.clear();
     }
+    if (parked_.empty()) return answers;
     erase_parked(tickets);
     erase_parked(commands);
     erase_parked(answers);

@@ -20,12 +20,12 @@ Checksum checksum_of(BytesView bytes, std::uint64_t place) {
 
 }  // namespace
 
-[[gnu::flatten]] void seal(Bytes& bytes, std::uint64_t place) {
+void seal(Bytes& bytes, std::uint64_t place) {
   const Checksum checksum = checksum_of(bytes, place);
   bytes.append(checksum.data(), checksum.size());
 }
 
-[[gnu::flatten]] std::optional<BytesView> unseal(BytesView sealed, std::uint64_t place) {
+std::optional<BytesView> unseal(BytesView sealed, std::uint64_t place) {
   if (sealed.size() < sizeof(Checksum)) return std::nullopt;
   const BytesView bytes = sealed.substr(0, sealed.size() - sizeof(Checksum));
   const Checksum checksum = checksum_of(bytes, place);

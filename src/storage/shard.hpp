@@ -209,7 +209,7 @@ class Shard {
   bool may_look_for_new_rows(const Command& command) const;
   Result<> write_new_rows();
 
-  [[gnu::always_inline]] Slot& slot(PartitionId partition) {
+  Slot& slot(PartitionId partition) {
     return partition.value < slots_.size() ? slots_[partition.value] : add_slot(partition);
   }
   Slot& add_slot(PartitionId partition);

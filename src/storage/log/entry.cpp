@@ -29,7 +29,7 @@ std::uint64_t outline_checksum_for(const Entry& entry) {
 
 std::uint32_t checksum_of_outline(BytesView outline) { return static_cast<std::uint32_t>(hash64(outline)) | 1U << 31; }
 
-[[gnu::flatten]] std::uint32_t append_entry(Bytes& to, const Entry& entry) {
+std::uint32_t append_entry(Bytes& to, const Entry& entry) {
   const bool has_target = entry.table.kind == TableId::Kind::hints;
   const std::uint64_t ordinal = entry.id.ordinal | outline_checksum_for(entry) << 32;
   const std::size_t ordinal_at = lead_bytes + 1 + (has_target ? sizeof(NodeId) : 0) + sizeof(Token);
@@ -52,7 +52,7 @@ std::uint32_t checksum_of_outline(BytesView outline) { return static_cast<std::u
 
 std::size_t entry_size(BytesView bytes) { return ByteReader(bytes).fixed64() & 0xffff'ffffULL; }
 
-[[gnu::flatten]] std::optional<Entry> take_entry(BytesView& bytes) {
+std::optional<Entry> take_entry(BytesView& bytes) {
   const std::uint64_t lead = ByteReader(bytes).fixed64();
   const std::uint64_t size = lead & 0xffff'ffffULL;
   if (size <= lead_bytes || size > bytes.size() || lead != lead_of(bytes.substr(0, size))) return std::nullopt;

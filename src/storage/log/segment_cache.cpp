@@ -10,7 +10,7 @@
 
 namespace starling::storage::log {
 
-[[gnu::flatten]] BytesView SegmentCache::find(const Place& place) const {
+BytesView SegmentCache::find(const Place& place) const {
   const auto copy = copies_.find(place.segment);
   return copy == copies_.end() ? BytesView() : copy->second.find(place.offset, place.size);
 }

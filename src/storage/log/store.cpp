@@ -245,18 +245,6 @@ SlotId Store::free_id(TableId table, Token token) const {
   return id;
 }
 
-/// Returns the slot of the token's key if there is exactly one.
-std::optional<Index::Slot> Store::only_slot(TableId table, Token token) const {
-  std::optional<Index::Slot> only;
-  int found = 0;
-  index(table).visit_from({token}, [&](const Index::Slot& slot) {
-    if (slot.id.token != token) return false;
-    only = slot;
-    return ++found == 1;
-  });
-  return found == 1 ? only : std::nullopt;
-}
-
 // --- Reading ----------------------------------------------------------------------------------
 
 const Index& Store::index(TableId table) const {

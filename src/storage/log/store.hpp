@@ -103,7 +103,6 @@ class Store {
   Result<> confirm_end();
   /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
-  std::optional<Index::Slot> only_slot(TableId table, Token token) const;
   SlotId free_id(TableId table, Token token) const;
   bool is_in_frame(const Place& place) const;
   /// Returns where the log's files have these tokens. Valid until the next call.
