@@ -180,7 +180,7 @@ void Acceptor::on_storage(wire::RequestId request, Result<storage::Answer>& answ
 }
 
 void Acceptor::resume(Open& key, Step& step) {
-  if (key.writes == 0)
+  if (key.writes == 0 && !key.waiting.empty())
     for (Work& waiting : std::exchange(key.waiting, {})) begin(std::move(waiting), step);
   close_if_done(key);
 }

@@ -1,6 +1,7 @@
 #include "atomic/round.hpp"
 
 #include <algorithm>
+#include <bit>
 
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
@@ -15,17 +16,10 @@ namespace {
 constexpr std::uint32_t chosen_flag = 1U << 4;  ///< the recorded votes are a majority; this outlasts a ring change
 constexpr unsigned voters_shift = 5;            ///< Tally::bit(), in the ballot's version of the partition
 
-/// Pairs each vote with a member of the list that has not voted, and returns whether a vote is left.
-bool is_majority(std::uint32_t votes, std::uint32_t list) {
-  std::uint32_t yes = list & votes;
-  for (std::uint32_t others = list & ~votes; others != 0; others &= others - 1) yes &= yes - 1;
-  return yes != 0;
-}
-
 }  // namespace
 
 std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId proposer, NodeId acceptor) {
-  const Tally tally(ring, partition, proposer, Tally::Quorum::majority);
+  const Tally tally(ring, partition);
   const std::uint32_t votes = tally.bit(proposer) | tally.bit(acceptor);
   return votes << voters_shift | (tally.choose(votes) ? chosen_flag : 0);
 }
@@ -35,18 +29,21 @@ bool shows_chosen(const causal::Object& row) {
   return top == nullptr || (top->flags & chosen_flag) != 0;
 }
 
-Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum) {
+Tally::Tally(const ring::Ring& ring, PartitionId partition) {
   for (const NodeId node : ring.preference_list(partition)) voters_.at(size_++) = node;
   lists_.fill((1U << size_) - 1);
   for (std::size_t i = 0; i < lists_.size() && !ring.settled(); ++i) {
     const std::span<const NodeId> written = ring.write_lists(partition)[i];
-    std::uint32_t list = 0;
+    lists_[i] = 0;
     for (const NodeId node : written) {
       if (bit(node) == 0) voters_.at(size_++) = node;
-      list |= bit(node);
+      lists_[i] |= bit(node);
     }
-    if (quorum != Quorum::read_list) lists_[i] = list;
   }
+}
+
+Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum) : Tally(ring, partition) {
+  if (quorum == Quorum::read_list) lists_.fill((1U << ring.preference_list(partition).size()) - 1);
   required_ = quorum == Quorum::all ? lists_[0] | lists_[1] : bit(self);
   for (const NodeId node : voters()) {
     if (node == self || !ring.is_fenced(node)) continue;
@@ -57,7 +54,10 @@ Tally::Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum 
 
 bool Tally::suffice(std::uint32_t votes) const { return (votes & required_) == required_ && choose(votes); }
 
-bool Tally::choose(std::uint32_t votes) const { return is_majority(votes, lists_[0]) && is_majority(votes, lists_[1]); }
+bool Tally::choose(std::uint32_t votes) const {
+  const auto has_majority = [&](std::uint32_t list) { return 2 * std::popcount(votes & list) > std::popcount(list); };
+  return has_majority(lists_[0]) && (lists_[1] == lists_[0] || has_majority(lists_[1]));
+}
 
 void Promises::add(const wire::AtomicPromise& promise, causal::Object&& row, std::uint32_t sender) {
   ensure(sender != 0, "only a voter promises");

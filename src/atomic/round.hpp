@@ -28,6 +28,8 @@ class Tally {
   };
 
   Tally() = default;
+  /// Knows only the lists, which is enough for voters(), bit() and choose().
+  Tally(const ring::Ring& ring, PartitionId partition);
   Tally(const ring::Ring& ring, PartitionId partition, NodeId self, Quorum quorum);
 
   /// Returns the partition's owners, in the order of Ring::owners().

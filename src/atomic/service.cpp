@@ -86,7 +86,7 @@ struct Service::Roles {
       watches.on_message(message, step);
     } else if constexpr (std::same_as<T, wire::AtomicReceipts>) {
       retired.accept(message.receipts, step);
-    } else {
+    } else if constexpr (Message<T>) {
       sync.on_message(from, message, step);
     }
   }
@@ -123,29 +123,9 @@ void Service::on_client(port::ClientToken client, port::AtomicRequest&& request,
   });
 }
 
-template <Message T>
-void Service::on_message(NodeId from, T&& message, const port::View& view, port::Outbox& out) {
-  roles_->run(view, out, [&](Step& step) { roles_->deliver(from, message, step); });
-}
-template void Service::on_message(NodeId, wire::AtomicForward&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicOutcome&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicPrepare&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicPromise&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicAccept&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicAccepted&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicSync&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicSyncReply&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicChanged&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicReceipts&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicConfirm&&, const port::View&, port::Outbox&);
-template void Service::on_message(NodeId, wire::AtomicConfirmed&&, const port::View&, port::Outbox&);
-
 void Service::on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out) {
-  std::visit(
-      [&]<class T>(T& one) {
-        if constexpr (Message<T>) on_message(from, std::move(one), view, out);
-      },
-      message);
+  roles_->run(view, out,
+              [&](Step& step) { std::visit([&](auto& one) { roles_->deliver(from, one, step); }, message); });
 }
 
 void Service::on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const port::View& view,

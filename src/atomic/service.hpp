@@ -31,9 +31,6 @@ class Service {
 
   /// The request's timeout must be set.
   void on_client(port::ClientToken client, port::AtomicRequest&& request, const port::View& view, port::Outbox& out);
-  template <Message T>
-  void on_message(NodeId from, T&& message, const port::View& view, port::Outbox& out);
-  /// Ignores the messages of other modules.
   void on_message(NodeId from, wire::Message message, const port::View& view, port::Outbox& out);
   void on_storage(std::uint64_t number, Result<storage::Answer>&& answer, const port::View& view, port::Outbox& out);
   void on_timer(std::uint64_t number, const port::View& view, port::Outbox& out);
