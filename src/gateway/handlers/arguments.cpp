@@ -99,7 +99,7 @@ void Arguments::check_exclusions() {
   }
 }
 
-[[gnu::flatten]] void Arguments::add(const Option& option, wire::Reader& reader) {
+void Arguments::add(const Option& option, wire::Reader& reader) {
   const Argument given = read(option, reader);
   if (!has(option) && given.option != nullptr) {
     given_.at(count_++) = given;

@@ -64,7 +64,7 @@ class Arguments {
     fail(result.error().code, std::move(result.error().message));
     return {};
   }
-  [[gnu::cold, gnu::noinline]] void fail(ErrorCode code, std::string message);
+  void fail(ErrorCode code, std::string message);
   const std::optional<Error>& error() const { return error_; }
 
  private:
@@ -74,7 +74,8 @@ class Arguments {
     BytesView bytes{};  ///< of a str or bin; a list stays encoded
   };
 
-  /// Hashes an option to one bit. It is a constant wherever the option is, so an absent option costs a single test.
+  /// Hashes an option to a bit of `given_bits_`. A decoder asks for about twenty options, of which few are given. With
+  /// the accessors inlined the bit is a constant, so most absent options cost one test and no search.
   [[gnu::always_inline]] static std::uint64_t bit_of(const Option& option) {
     return std::uint64_t{1} << (option.name.size() * 7 + static_cast<std::size_t>(option.name.front())) % 64;
   }

@@ -40,30 +40,35 @@ std::unexpected<Error> refuse_collection(std::string_view key, ValueType type) {
                           key, name_of(type)));
 }
 
+void read_atomic_write(Arguments& arguments, const Options& options, wire::AtomicOperation& operation) {
+  operation.if_value = arguments.has(protocol::if_value);
+  operation.value = arguments.bytes(operation.if_value ? protocol::if_value : protocol::atomic_value);
+  operation.addend = static_cast<std::int64_t>(arguments.number(protocol::addend));
+  operation.if_version = read_condition(arguments);
+  operation.ttl_ms = options.ttl_ms;
+  operation.keep_ttl = arguments.flag(protocol::keep_ttl);
+  operation.version_min = arguments.number(protocol::version_min);
+  operation.expires = arguments.number(protocol::expires_ms);
+  operation.retry_age_ms = options.retry_age_ms;
+  operation.queue_ms = arguments.number(protocol::queue_ms);
+  operation.receipts = arguments.bytes(protocol::receipts);
+  operation.type = read_value_type(arguments);
+  read_session(arguments.bytes(protocol::request_id), operation);
+}
+
 template <wire::AtomicOperation::Kind kind>
 Action decode_atomic(Arguments& arguments, Options& options) {
-  const bool if_value = arguments.has(protocol::if_value);
-  wire::AtomicOperation operation{
-      .kind = kind,
-      .value = Bytes(arguments.bytes(if_value ? protocol::if_value : protocol::atomic_value)),
-      .addend = static_cast<std::int64_t>(arguments.number(protocol::addend)),
-      .if_version = read_condition(arguments),
-      .ttl_ms = options.ttl_ms,
-      .keep_ttl = arguments.flag(protocol::keep_ttl),
-      .version_min = arguments.number(protocol::version_min),
-      .request_id = options.request_id,
-      .expires = arguments.number(protocol::expires_ms),
-      .retry_age_ms = options.retry_age_ms,
-      .queue_ms = arguments.number(protocol::queue_ms),
-      .if_value = if_value,
-      .receipts = Bytes(arguments.bytes(protocol::receipts)),
-      .type = read_value_type(arguments)};
+  Action action(std::in_place_type<op::Atomic>);
+  op::Atomic& atomic = std::get<op::Atomic>(action);
+  wire::AtomicOperation& operation = atomic.operation;
+  operation.kind = kind;
+  operation.request_id = options.request_id;
+  if (kind != wire::AtomicOperation::Kind::get) read_atomic_write(arguments, options, operation);
   if (operation.request_id == request_of_words(""))
     arguments.fail(ErrorCode::invalid, "request_id is empty: give each write its own, or omit it");
-  if (kind != wire::AtomicOperation::Kind::get) read_session(arguments.bytes(protocol::request_id), operation);
-  return op::Atomic{.key = arguments.key(arguments.bytes(protocol::key), ring::Key::make_atomic),
-                    .operation = std::move(operation),
-                    .watched_version = arguments.optional<std::uint64_t>(protocol::version)};
+  atomic.key = arguments.key(arguments.bytes(protocol::key), ring::Key::make_atomic);
+  atomic.watched_version = arguments.optional<std::uint64_t>(protocol::version);
+  return action;
 }
 
 Action decode_saved_state_get(Arguments& arguments, Options& options) {

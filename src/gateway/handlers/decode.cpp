@@ -6,7 +6,7 @@ namespace starling::gateway {
 
 namespace {
 
-[[gnu::flatten]] Options decode_options(const Arguments& arguments) {
+Options decode_options(const Arguments& arguments) {
   const bool for_write = arguments.has(protocol::for_write);
   return {.r = arguments.level(protocol::r),
           .w = arguments.level(protocol::w),
@@ -26,19 +26,17 @@ namespace {
           .knows_types = arguments.flag(protocol::knows_types)};
 }
 
-[[gnu::noinline]] auto handlers_by_row() {
-  std::array<const Handler*, protocol::methods.size()> all{};
-  for (HandlerFamily* family : {plain_handlers, atomic_handlers, item_handlers, large_handlers, backup_handlers,
-                                node_handlers, change_handlers, user_handlers, bucket_handlers})
-    for (const Handler& handler : family()) all.at(protocol::index_of(handler.method)) = &handler;
-  ensure(std::ranges::count(all, nullptr) == 0, "every method has a handler");
-  return all;
-}
-
 }  // namespace
 
 const Handler& handler_of(const Method& method) {
-  static const auto by_row = handlers_by_row();
+  static const auto by_row = [] {
+    std::array<const Handler*, protocol::methods.size()> all{};
+    for (HandlerFamily* family : {plain_handlers, atomic_handlers, item_handlers, large_handlers, backup_handlers,
+                                  node_handlers, change_handlers, user_handlers, bucket_handlers})
+      for (const Handler& handler : family()) all.at(protocol::index_of(handler.method)) = &handler;
+    ensure(std::ranges::count(all, nullptr) == 0, "every method has a handler");
+    return all;
+  }();
   return *by_row[protocol::index_of(method)];
 }
 

@@ -79,7 +79,7 @@ struct IgnoringCase {
   bool operator()(BytesView a, BytesView b) const { return std::ranges::equal(a, b, {}, lower, lower); }
 };
 
-[[gnu::noinline]] auto commands_by_name() {
+auto commands_by_name() {
   std::unordered_map<BytesView, const Command*, IgnoringCase, IgnoringCase> by_name;
   for (const Command& command : commands()) by_name.emplace(command.name, &command);
   return by_name;

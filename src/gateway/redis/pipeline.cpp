@@ -151,14 +151,14 @@ void Pipeline::send(Slot& first, Followers followers) {
   }
   request.count = units_.size();
   request.writes = writes;
-  connection_.channel.submit({&method_for(writes),
-                              {},
-                              op::Atomic{.key = first.transaction.parts()[request.part].key,
-                                         .operation = {.kind = writes ? ProgramKind::program : ProgramKind::query,
-                                                       .value = encode_program(connection_.version, units_),
-                                                       .if_version = if_version},
-                                         .earlier = request.earlier()}},
-                             requests_.insert(request));
+  Operation operation;
+  operation.method = &method_for(writes);
+  op::Atomic& program = operation.action.emplace<op::Atomic>(first.transaction.parts()[request.part].key);
+  program.operation.kind = writes ? ProgramKind::program : ProgramKind::query;
+  program.operation.value = encode_program(connection_.version, units_);
+  program.operation.if_version = if_version;
+  program.earlier = request.earlier();
+  connection_.channel.submit(std::move(operation), requests_.insert(request));
 }
 
 // --- Ending ---

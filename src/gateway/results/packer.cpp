@@ -34,15 +34,9 @@ void pack_as(wire::Packer& packer, results::Time, std::uint64_t unix_ms) {
   pack_as(packer, results::Number(), unix_ms);
 }
 
-// Every field's name passes through here, and every value through the next. One flat copy of each is faster than
-// what the compiler inlines by itself.
-[[gnu::noinline, gnu::flatten]] void pack_as(wire::Packer& packer, results::Text, std::string_view text) {
-  wire::pack_str(packer, text);
-}
+void pack_as(wire::Packer& packer, results::Text, std::string_view text) { wire::pack_str(packer, text); }
 
-[[gnu::noinline, gnu::flatten]] void pack_as(wire::Packer& packer, results::Bytes, BytesView bytes) {
-  wire::pack_bin(packer, bytes);
-}
+void pack_as(wire::Packer& packer, results::Bytes, BytesView bytes) { wire::pack_bin(packer, bytes); }
 
 void pack_as(wire::Packer& packer, results::Opaque, BytesView bytes) { pack_as(packer, results::Bytes(), bytes); }
 

@@ -98,7 +98,7 @@ class Scheduler {
   /// Creates the task of an authorised operation, without starting it.
   Task& add_task(const Operation& operation, std::uint64_t tag);
   /// Answers an operation that has not begun.
-  [[gnu::cold, gnu::noinline]] void refuse(const Operation& operation, std::uint64_t tag, const Error& error);
+  void refuse(const Operation& operation, std::uint64_t tag, const Error& error);
 
  private:
   friend class OneStep;
