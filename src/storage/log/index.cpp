@@ -132,8 +132,7 @@ void Index::find_all(std::span<const SlotId> ids, std::span<Place> places) const
 [[gnu::flatten]] void Index::find_unshared(std::span<Slot> slots) const {
   const auto id_at = [&](std::size_t i) { return SlotId{slots[i].id.token}; };
   search_all(slots.size(), id_at, [&](std::size_t i, const Packed* slot) {
-    const auto other = displaced_tags_.lower_bound(id_at(i));
-    if (slot && (other == displaced_tags_.end() || other->first.token != slot->token)) slots[i] = unpack(*slot);
+    if (slot != nullptr && !has_ordinal(slot->token)) slots[i] = unpack(*slot);
   });
 }
 

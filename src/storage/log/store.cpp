@@ -297,8 +297,7 @@ Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, By
         return Entry{.table = table, .id = slot.id, .key = key.bytes, .row = bytes};
       if (pieces.is_deferred()) return deferred();
     }
-    if (const BytesView cached = log_->cached(slot.place); !cached.empty()) return open_entry(slot.place, cached);
-    return read(slot.place, bytes, key.kind == ring::KeyKind::chunk ? Reader::bulk : Reader::request);
+    return view(slot.place, bytes, key.kind == ring::KeyKind::chunk ? Reader::bulk : Reader::request);
   };
   Result<std::optional<Entry>> found;
   index(table).visit_from({key.token}, [&](const Index::Slot& slot) {
@@ -312,6 +311,11 @@ Result<std::optional<Entry>> Store::find(TableId table, const ring::Key& key, By
     return false;
   });
   return found;
+}
+
+Result<Entry> Store::view(const Place& place, Bytes& bytes, Reader reader) {
+  const BytesView cached = log_->cached(place);
+  return cached.empty() ? read(place, bytes, reader) : open_entry(place, cached);
 }
 
 Result<Entry> Store::read(const Place& place, Bytes& bytes, Reader reader) {

@@ -104,6 +104,8 @@ class Store {
   /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
   SlotId free_id(TableId table, Token token) const;
+  /// Acts as read(), but may return a view into the cache.
+  Result<Entry> view(const Place& place, Bytes& bytes, Reader reader);
   bool is_in_frame(const Place& place) const;
   /// Returns where the log's files have these tokens. Valid until the next call.
   std::span<const Place> places_of(TableId table, std::span<const Token> tokens);

@@ -66,7 +66,7 @@ struct Store::ItemScanner {
     if (bytes > small_row_bytes && filter.fits && !filter.fits(bytes)) return BytesView();
     ++(RowLabels::summary_in(slot).spent ? spent_rows : live_rows);
     if (is_outlined(slot)) return look_up(key, slot.id.token);
-    const auto entry = store.read(slot.place, store.shown_);
+    const auto entry = store.view(slot.place, store.shown_, Reader::request);
     if (!entry) return std::unexpected(entry.error());
     if (entry->key != key) return name_without_row();
     return entry->row;
