@@ -33,7 +33,7 @@ class ItemPage {
   }
 
   std::size_t size() const { return offsets_.size(); }
-  [[gnu::always_inline]] Item operator[](std::size_t index) const {
+  Item operator[](std::size_t index) const {
     const auto& [token, digest, key, object, value, end] = offsets_[index];
     const char* at = buffer_.data();
     return {token, digest, {at + key, object - key}, {at + object, end - object}, {at + value, end - value}};

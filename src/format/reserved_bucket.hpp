@@ -41,7 +41,7 @@ constexpr bool is_register(KeyKind kind) { return kind == KeyKind::atomic || kin
 constexpr bool is_item(KeyKind kind) { return kind == KeyKind::item || kind == KeyKind::atomic_item; }
 
 /// Classifies an encoded key (bucket, zero byte, key). A ring::Key carries the result.
-[[gnu::flatten]] constexpr KeyKind classify(BytesView key) {
+constexpr KeyKind classify(BytesView key) {
   const std::size_t end = reserved_bucket.size();
   if (key.size() <= end || key[end] != '\0' || !key.starts_with(reserved_bucket)) return KeyKind::client;
   key.remove_prefix(end + 1);

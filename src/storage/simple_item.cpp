@@ -21,9 +21,8 @@ bool covers_encoded(const causal::VersionVector& base, BytesView encoded) {
 
 }  // namespace
 
-[[gnu::flatten]] std::optional<format::ItemPage::Item> as_simple_item(const ring::ItemRange& range,
-                                                                      const ring::Key& key, BytesView row,
-                                                                      const causal::VersionVector& base) {
+std::optional<format::ItemPage::Item> as_simple_item(const ring::ItemRange& range, const ring::Key& key, BytesView row,
+                                                     const causal::VersionVector& base) {
   if (key.kind != ring::KeyKind::item || row.size() > small_row_bytes) return std::nullopt;
   const auto object = unseal(row, key.token.value);
   if (!object) return std::nullopt;

@@ -66,7 +66,7 @@ void pack_large_apart(wire::Packer& packer, ListedKeyView view, const large::Sig
   pack_as(packer, results::ListedKey(), view);
 }
 
-[[gnu::flatten]] void pack_item_page(wire::Packer& packer, const format::ItemPage& page) {
+void pack_item_page(wire::Packer& packer, const format::ItemPage& page) {
   packer.pack_array(static_cast<std::uint32_t>(page.size()));
   for (std::size_t i = 0; i < page.size(); ++i) pack_as(packer, results::ListedKey(), PackedItemView(page, i));
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/byte_stream.hpp"
+#include "base/ensure.hpp"
 
 namespace starling::storage::log {
 
@@ -56,13 +57,8 @@ NamePosition find_name(BytesView lower_bound, BytesView coded, BytesView name) {
   return {coded.size(), coded.size(), matched};
 }
 
-/// Returns the names of a block as views into `buffer`.
-[[gnu::flatten]] std::vector<BytesView> decode_names(BytesView lower_bound, BytesView coded, Bytes& buffer) {
-  std::size_t bytes = 0;
-  for (ByteReader in(coded); !in.finished();) {
-    const auto [shared, rest] = CodedName::read(in);
-    bytes += shared + rest.size();
-  }
+/// Returns the names of a block, which have `bytes` in all, as views into `buffer`.
+std::vector<BytesView> decode_names(BytesView lower_bound, BytesView coded, std::size_t bytes, Bytes& buffer) {
   resize_for_overwrite(buffer, bytes);
   std::vector<BytesView> names;
   names.reserve(block_names_max);
@@ -70,10 +66,12 @@ NamePosition find_name(BytesView lower_bound, BytesView coded, BytesView name) {
   const char* previous = lower_bound.data();
   for (ByteReader in(coded); !in.finished();) {
     const auto [shared, rest] = CodedName::read(in);
-    names.emplace_back(at, shared + rest.size());
+    ensure(shared + rest.size() <= bytes, "a block counts the bytes of its names");
+    bytes -= names.emplace_back(at, shared + rest.size()).size();
     at = std::copy_n(std::exchange(previous, at), shared, at);
     at = std::copy_n(rest.data(), rest.size(), at);
   }
+  ensure(bytes == 0, "a block counts only the bytes of its names");
   return names;
 }
 
@@ -89,6 +87,7 @@ void NameIndex::insert(BytesView name) {
   if (position.from != position.to) position.next.write(out);
   splice(block, position.from, position.to, std::move(out).take());
   ++size_;
+  block.name_bytes += static_cast<std::uint32_t>(name.size());
   if (++block.names >= (block.coded.size() > block_bytes_max ? 4 * block_names_min : block_names_max)) split(at);
 }
 
@@ -107,6 +106,7 @@ void NameIndex::erase(BytesView name) {
   }
   splice(block, position.from, block.coded.size() - in.rest().size(), std::move(out).take());
   --size_;
+  block.name_bytes -= static_cast<std::uint32_t>(name.size());
   if (--block.names < block_names_min && at != blocks_.begin()) dissolve(at);
   if (size_ == 0) dissolve(blocks_.begin());
 }
@@ -117,7 +117,7 @@ void NameIndex::visit(BytesView low, BytesView high, bool reverse, const Visitor
   auto at = std::prev(!reverse ? blocks_.upper_bound(low) : high.empty() ? blocks_.end() : blocks_.lower_bound(high));
   Bytes buffer;
   for (; at != blocks_.end() && is_below_high(at->first); reverse ? --at : ++at) {
-    std::vector<BytesView> all = decode_names(at->first, at->second.coded, buffer);
+    std::vector<BytesView> all = decode_names(at->first, at->second.coded, at->second.name_bytes, buffer);
     const std::span names(std::ranges::lower_bound(all, low), std::ranges::partition_point(all, is_below_high));
     if (reverse) std::ranges::reverse(names);
     if ((!names.empty() && !visit(names)) || (reverse && at->first <= low)) return;
@@ -149,7 +149,7 @@ void NameIndex::splice(Block& block, std::size_t from, std::size_t to, BytesView
 void NameIndex::split(Blocks::iterator block) {
   auto& [lower_bound, lower] = *block;
   Bytes buffer;
-  const BytesView middle = decode_names(lower_bound, lower.coded, buffer)[lower.names / 2];
+  const BytesView middle = decode_names(lower_bound, lower.coded, lower.name_bytes, buffer)[lower.names / 2];
   const NamePosition position = find_name(lower_bound, lower.coded, middle);
   ByteWriter out(lower.coded.size());
   position.next.write(out);
@@ -159,12 +159,15 @@ void NameIndex::split(Blocks::iterator block) {
   splice(lower, position.from, lower.coded.size(), {});
   upper.names = lower.names - lower.names / 2;
   lower.names /= 2;
+  lower.name_bytes = static_cast<std::uint32_t>(middle.data() - buffer.data());
+  upper.name_bytes = static_cast<std::uint32_t>(buffer.size()) - lower.name_bytes;
 }
 
 /// Hands the block's names to its predecessor.
 void NameIndex::dissolve(Blocks::iterator block) {
   Bytes buffer;
-  const std::vector<BytesView> names = decode_names(block->first, block->second.coded, buffer);
+  const std::vector<BytesView> names =
+      decode_names(block->first, block->second.coded, block->second.name_bytes, buffer);
   memory_bytes_ -= block_overhead_bytes + block->first.size() + block->second.coded.capacity();
   size_ -= names.size();
   blocks_.erase(block);

@@ -29,6 +29,7 @@ class NameIndex {
   struct Block {
     Bytes coded;  ///< of each name, the length that it shares and the rest; the first follows the block's lower bound
     std::uint32_t names{};
+    std::uint32_t name_bytes{};  ///< their total size when decoded
   };
   using Blocks = std::map<Bytes, Block, std::less<>>;
 
