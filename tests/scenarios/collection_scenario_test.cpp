@@ -95,7 +95,7 @@ TEST_CASE("collections: a query gives the same answer with and without packing")
     scene.world.run_for(1s);
     int packed = 0;
     for (const std::uint8_t r : {1, 2, 3})
-      for (const std::uint32_t limit : {0, 1, 3, 4})
+      for (const std::uint32_t limit : {0, 1, 2, 3})
         for (const bool reverse : {false, true}) {
           port::QueryRequest query{
               .range = {collection, {}, end, reverse}, .limit = limit, .r = {QuorumLevel::Kind::number, r}};
@@ -107,7 +107,7 @@ TEST_CASE("collections: a query gives the same answer with and without packing")
         }
     return packed;
   };
-  scene.write(1, {0, 1, 2, 3});
+  scene.write(1, {0, 1, 2});  // only the first values of a history are too short to be compressed
   CHECK(count_packed({}) == 16);
   scene.without(0, [&] { scene.write(2, {4}); });  // the confirming replica adds to the contexts
   CHECK(count_packed(Bytes(last.key())) == 16);
