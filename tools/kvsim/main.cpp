@@ -56,6 +56,11 @@ int run_shortest(const Plan& plan) {
 
 }  // namespace
 
+/// jemalloc's options. Fresh pages from the kernel would take most of the time of a seed with large values.
+extern "C" {
+const char* malloc_conf = "oversize_threshold:0,dirty_decay_ms:-1";
+}
+
 int main(int argc, char** argv) {
   Plan plan;
   auto flags = program_flags(plan);
