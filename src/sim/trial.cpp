@@ -106,7 +106,7 @@ class Trial {
       node::Config& node = world_.host(host).config();
       node.machine = reserve_machine;
       node.node_count = 2;
-      node.join_at_once = config_.seed % 5 < 3 || config_.maintenance;
+      if (config_.seed % 5 >= 3) node.init = node::InitMode::never;  // it waits for an operator
     }
     return both;
   }
