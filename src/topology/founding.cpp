@@ -105,6 +105,9 @@ std::string Founding::waiting_for() const {
         to_string(pending->founder), to_string(participant_.cluster()));
   if (founder_ && founder_->undecided()) return "this node is founding a cluster";
   if (joiner_.welcomed()) return "this node is about to join cluster " + to_string(joiner_.welcomed()->cluster());
+  if (seed_poll_ && !joiner_.knows_cluster() && !cofounders_.empty())
+    return "this machine's nodes create a cluster once they and all seeds have answered that they are in none; this "
+           "node waits for " + seed_poll_->missing();
   if (seed_poll_ && !joiner_.knows_cluster()) return seed_poll_->waiting_for();
   if (joiner_.asking()) return joiner_.waiting_for();
   return "this node is in no cluster yet. If it is a member that has lost its disk, it takes over its place once the "
