@@ -253,7 +253,7 @@ void Driver::carry_out(port::AnswerClient& effect) {
 }
 
 void Driver::carry_out(port::JoinedCluster& effect) {
-  in_cluster_ = true;
+  cluster_ = effect.cluster;
   links_.join(effect.cluster);
 }
 

@@ -49,7 +49,8 @@ class Driver final : public EventSink {
   /// Called once, when the node can serve.
   void on_ready(std::function<void()> ready) { ready_ = std::move(ready); }
   /// Whether the node is in a cluster, or waits to be founded or taken in.
-  bool in_cluster() const { return in_cluster_; }
+  bool in_cluster() const { return bool(cluster_); }
+  ClusterId cluster() const { return cluster_; }
   /// The operator has changed the configuration.
   void take_over(node::Config config) { node_.step(node::ConfigChanged{std::move(config)}, loop_.now(), outbox_); }
   void set_limits(const Settings& settings);
@@ -95,7 +96,7 @@ class Driver final : public EventSink {
   std::optional<port::Halt> halted_;
   std::function<void()> ready_;
   std::string warning_;
-  bool in_cluster_ = false;
+  ClusterId cluster_;
   bool stopping_ = false;
   std::optional<Instant> wind_down_by_;  ///< set while the stop waits for clients
   gateway::Gateway gateway_{

@@ -137,6 +137,10 @@ class Launcher {
     child.pid = 0;
     Board::Entry& entry = board_[child.number];
     child.has_left = status == 0 && entry.state == NodeState::absent;
+    // Its last message may advise emptying its directory.
+    if (child.number == 1 && (child.has_left || (WIFEXITED(status) && status != 0)))
+      log_.warning(fmt::format("only {} belongs to node {}: the directories kvnode.N there hold other nodes' data",
+                               (settings_.node.data_dir / "starling.*").native(), child.name));
     if (child.has_left) {
       if (settings_.storage.engine != EngineKind::memory)
         vacate_directory(node_directory(settings_.node.data_dir, child.number));
@@ -154,10 +158,8 @@ class Launcher {
       child.start_at = elapsed_ + restart_delay;
       return log_.warning(fmt::format("node {} {}: restarting it in {} s", child.name, what, restart_delay / 1s));
     }
-    const char* caution = child.number == 1 ? ". Its data directory also holds the other nodes' directories" : "";
     if (outcome_)
-      outcome_ =
-          fail(ErrorCode::unavailable, fmt::format("node {} {}: see its log above{}", child.name, what, caution));
+      outcome_ = fail(ErrorCode::unavailable, fmt::format("node {} {}: see its log above", child.name, what));
     stop();
   }
 

@@ -76,9 +76,8 @@ void Sibling::update() {
   entry_.heartbeat = now;
   if (entry_.state == NodeState::stopping) return;
   const Duration age = loop_.now() - began_;
-  const NodeState state = node_.passes_probe(loop_.now()) ? NodeState::ready
-                          : node_.is_established()        ? NodeState::unready
-                                                          : NodeState::outside;
+  if (driver_.in_cluster()) entry_.cluster = driver_.cluster();
+  const NodeState state = find_state();
   holds_redis_ = holds_redis_ && age < redis_hold_max && std::ranges::any_of(launch_.layout.numbers, [&](auto other) {
                    return other != launch_.number && launch_.board.state_of(other, now) == NodeState::down;
                  });
@@ -88,6 +87,14 @@ void Sibling::update() {
   entry_.state = state;  // only now may the others stop listening
   const bool is_left_out = state == NodeState::outside && age >= admission_timeout;
   if ((has_served_ && !holds_redis_) || is_left_out) entry_.has_started = true;
+}
+
+/// A first node with data stays a cluster of its own when the others join its seeds. One address must not serve both.
+NodeState Sibling::find_state() const {
+  const ClusterId first = launch_.board[1].cluster;
+  if (first && driver_.in_cluster() && driver_.cluster() != first) return NodeState::outside;
+  if (node_.passes_probe(loop_.now())) return NodeState::ready;
+  return node_.is_established() ? NodeState::unready : NodeState::outside;
 }
 
 Result<> Sibling::accept_shared(bool http, bool redis) {

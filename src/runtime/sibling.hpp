@@ -40,6 +40,7 @@ class Sibling {
 
  private:
   void update();
+  NodeState find_state() const;
   Result<> accept_shared(bool http, bool redis);
   std::optional<gateway::http::Response> check_shared(std::string_view path) const;
 

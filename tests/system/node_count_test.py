@@ -130,10 +130,25 @@ class NodeCount(harness.SystemTest):
     def test_a_first_node_that_has_lost_its_files_founds_no_second_cluster(self) -> None:
         a = self.machine("a", 3).start("3 of 3 nodes are ready")
         a.call("kv.put", "k", "v", {"w": 3})
-        self.assertEqual(a.stop(), 0)
+        kvcli(a, "cluster", "status", "--wait")
+        a.freeze()  # only the launcher
+        os.kill(pid_of(a, "a"), signal.SIGKILL)
+        a.log_start = a.log.stat().st_size
+        self.wait_until(lambda: is_free(a.client[1] + 1))
         execute("rm", "-r", *a.data.glob("starling.*"))
-        a.start("3 of 3 nodes are ready")
+        a.thaw()
+        a.wait_for("3 of 3 nodes are ready")
         self.assertEqual(kvcli(a, "get", "k").strip(), "v")
+
+    def test_the_shared_address_serves_only_the_cluster_of_the_first_node(self) -> None:
+        a = self.machine("a", 1).start("ready:")
+        a.call("kv.put", "k", "v")
+        a.settings["cluster.seeds"] = self.lone_node(cluster__partitions=16).peer
+        self.restart(a, 2, "[a.2] ready:")
+        self.wait_until(lambda: fetch(a, "/readyz", OWN_HTTP + 10)[0] == 200)
+        harness.elapse(0.5, "the second node must not begin to listen")
+        self.assertEqual(answering(a), {"a"})
+        self.assertIn("stays a single-node cluster", fetch(a, "/v1/cluster/status")[1])
 
     def test_a_node_that_cannot_start_ends_all(self) -> None:
         a = self.machine("a", 2)

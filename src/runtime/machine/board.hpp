@@ -14,7 +14,7 @@ enum class NodeState : std::uint8_t {
   absent,    ///< not in the layout, or it has left the cluster
   down,      ///< starting, crashed or frozen
   stopping,  ///< it has been asked to stop
-  outside,   ///< no member yet, or no longer
+  outside,   ///< no member yet, no longer, or of another cluster than the first node
   unready,   ///< a member that fails its readiness probe
   ready,
 };
@@ -28,6 +28,7 @@ class Board {
   struct Entry {
     std::atomic<NodeState> state{};
     std::atomic<Clock::time_point> heartbeat{};
+    std::atomic<ClusterId> cluster{};
     std::atomic<bool> has_started{};  ///< it has served, or waits for an operator
   };
   static_assert(std::atomic<Clock::time_point>::is_always_lock_free, "a lock would not work between processes");
