@@ -134,6 +134,38 @@ TEST_CASE("reconcile: a member that is cut off does not call its outdated ring r
   CHECK(fleet.step({0, 1, 2}, 2).message.contains("majority"));
 }
 
+TEST_CASE("reconcile: a node with its machine's name stands for the machine, unless its neighbours are listed") {
+  Fleet fleet(5);
+  for (const HostIndex host : {2, 3, 4}) {
+    fleet.world.host(host).label("", "n2");
+    fleet.restart(host);
+  }
+  fleet.reach({0, 1, 2});
+  CHECK(fleet.members() == 5);
+  fleet.reach({0, 1, 2, 3});
+  CHECK(fleet.members() == 4);
+}
+
+TEST_CASE("machines: a host name that fits one node means only that node, or the nodes of its node.count") {
+  Fleet fleet(5);
+  std::size_t staying = 4;
+  SUBCASE("a node with a name of its own") {}
+  SUBCASE("node.count") {
+    fleet.world.host(4).config().name = "db-4701.2";
+    staying = 3;
+  }
+  fleet.world.host(3).config().name = "db-4701";
+  for (const HostIndex host : {3, 4}) {
+    fleet.world.host(host).label("", "db");
+    fleet.restart(host);
+  }
+  REQUIRE(fleet.world.found());
+  fleet.world.run_for(5s);
+  fleet.world.ask(0, port::ChangeRequest{.kind = port::ChangeRequest::Kind::leave, .nodes = {{"db", {}}}});
+  fleet.world.run_for(30s);
+  CHECK(fleet.members() == staying);
+}
+
 TEST_CASE("reconcile: nodes that have moved to one machine stop sharing keys") {
   Fleet fleet(4);
   fleet.reach({0, 1, 2, 3});

@@ -26,11 +26,9 @@ class Planner {
     const auto known = membership::everybody(roster.membership.members(), joiners_);
     const health::Machines machines(roster, now);
     for (const port::NodeName& name : request.nodes) {
-      const auto machine = machines.find(name);
-      if (!machine || machine->is_node_name || machine->nodes.empty())
-        want(name, find_nodes(name, known));
-      else
-        for (const NodeId node : machine->nodes) want(name, {node});
+      const std::vector<NodeId> of_machine = machines.find_wanted(name, request.nodes);
+      if (of_machine.empty()) want(name, find_nodes(name, known));
+      for (const NodeId node : of_machine) want(name, {node});
     }
     for (const ring::Member& member : ring_.members())
       if (!wanted_.contains(member.id) && !request.keep_surplus)

@@ -72,8 +72,8 @@ Result<std::vector<Address>> founding_peers(const topology::Founding& founding, 
   };
   const health::Machines machines(self, founding.unfounded(now));
   for (const port::NodeName& name : request.nodes) {
-    if (const auto machine = machines.find(name); machine && !machine->is_node_name && !machine->nodes.empty()) {
-      std::ranges::for_each(machine->nodes, add);
+    if (const auto of_machine = machines.find_wanted(name, request.nodes); !of_machine.empty()) {
+      std::ranges::for_each(of_machine, add);
       continue;
     }
     const auto node = find_node(name, known);

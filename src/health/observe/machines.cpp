@@ -48,8 +48,22 @@ std::optional<Machine> Machines::find(const port::NodeName& name) const {
   };
   const std::string node_name = meant.empty() ? word : name_of(meant.front());
   if (std::ranges::all_of(machine.nodes, [&](NodeId node) { return name_of(node) == node_name; })) return std::nullopt;
-  machine.is_node_name = !meant.empty() && !is_default_name_on(node_name, word);
+  // A host name that fits only one node means that node, unless the others were started with it by node.count.
+  const auto has_its_name = [&](NodeId node) { return name_of(node) == node_name; };
+  const auto is_sibling = [&](NodeId node) { return has_its_name(node) || name_of(node).starts_with(node_name + '.'); };
+  machine.is_node_name = !meant.empty() && std::ranges::all_of(meant, has_its_name) &&
+                         !(is_default_name_on(node_name, word) && std::ranges::all_of(machine.nodes, is_sibling));
   return machine;
+}
+
+std::vector<NodeId> Machines::find_wanted(const port::NodeName& name, const std::vector<port::NodeName>& list) const {
+  const auto machine = find(name);
+  if (!machine) return {};
+  const auto is_on_it = [&](const port::NodeName& other) {
+    return std::ranges::find_first_of(machine->nodes, find_nodes(other, known_)) != machine->nodes.end();
+  };
+  if (machine->is_node_name && (!is_on_it(name) || std::ranges::count_if(list, is_on_it) > 1)) return {};
+  return machine->nodes;
 }
 
 Error unknown_machine(const Machine& machine) {

@@ -27,6 +27,9 @@ class Machines {
   /// Returns the machine that the word can stand for, unless it means no more than one node's name or host name.
   /// An unknown "machine:NAME" gives a machine without nodes.
   std::optional<Machine> find(const port::NodeName& name) const;
+  /// Returns the nodes of a machine in a list of all wanted members, or none if the word is no machine. A node's name
+  /// means its machine too unless the list names another node of it, so that no node is decommissioned by oversight.
+  std::vector<NodeId> find_wanted(const port::NodeName& name, const std::vector<port::NodeName>& list) const;
   Machine called(std::string_view name) const;
 
  private:
