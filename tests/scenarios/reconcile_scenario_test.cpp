@@ -146,6 +146,24 @@ TEST_CASE("reconcile: a node with its machine's name stands for the machine, unl
   CHECK(fleet.members() == 4);
 }
 
+TEST_CASE("machines: the change and the status warn when only two machines are left") {
+  Fleet fleet(6);
+  for (HostIndex host = 0; host < 6; ++host) {
+    fleet.world.host(host).label("", fmt::format("m{}", host / 2));
+    fleet.restart(host);
+  }
+  fleet.reach({0, 1, 2, 3, 4, 5});
+  const auto warns = [](const auto& reply, std::string_view words) {
+    return std::ranges::any_of(reply.warnings, [&](const std::string& warning) { return warning.contains(words); });
+  };
+  const auto status = [&] { return std::get<port::StatusReply>(fleet.world.ask(0, port::StatusRequest{}).value()); };
+  CHECK_FALSE(warns(status(), "the loss of machine"));
+  const port::ChangeRequest leave{.kind = port::ChangeRequest::Kind::leave, .nodes = {{"m2", {}}}};
+  CHECK(warns(std::get<port::ChangeReply>(fleet.world.ask(0, leave).value()), "fewer than 3 machines are left"));
+  fleet.reach({0, 1, 2, 3});
+  CHECK(warns(status(), "the loss of machine 'm0'"));
+}
+
 TEST_CASE("machines: a host name that fits one node means only that node, or the nodes of its node.count") {
   Fleet fleet(5);
   std::size_t staying = 4;

@@ -59,25 +59,6 @@ std::optional<std::string> changed_labels_warning(const health::Roster& roster) 
 }
 
 /// With one zone, or with fewer than three replicas, nobody expects to survive the loss of a zone.
-std::optional<std::string> zone_loss_warning(const ring::Ring& ring) {
-  std::set<std::string_view> zones;
-  for (const ring::Member& member : ring.members())
-    if (!member.zone.empty()) zones.insert(member.zone);
-  if (zones.size() < 2 || !ring.settled()) return std::nullopt;
-  for (const std::string_view zone : zones) {
-    const auto is_outside = [&](NodeId node) { return ring.find(node)->zone != zone; };
-    const auto lost = std::ranges::count_if(ring.parts().present, [&](const auto& list) {
-      return list.size() >= 3 && 2 * std::ranges::count_if(list, is_outside) <= std::ssize(list);
-    });
-    if (lost > 0)
-      return fmt::format(
-          "the loss of zone '{}' would leave {} of {} partitions without a majority; to survive the loss of any zone, "
-          "spread the nodes over at least three",
-          zone, lost, ring.partitions());
-  }
-  return std::nullopt;
-}
-
 std::optional<std::string> regroup_warning(const ring::Ring& ring) {
   if (!ring.settled() || !ring.policy().allows(ring::Feature::slices) || !ring::is_ungrouped(ring.members()))
     return std::nullopt;
@@ -92,6 +73,31 @@ std::optional<std::string> regroup_warning(const ring::Ring& ring) {
       "a node replicates with up to {} others, and would send fewer packets with one partner on each other "
       "machine; see what that moves with 'kvcli cluster regroup --dry-run'",
       partners);
+}
+
+std::optional<std::string> loss_warning(const ring::Ring& ring, std::string ring::Member::*label,
+                                        std::string_view kind) {
+  std::set<std::string_view> domains;
+  for (const ring::Member& member : ring.members())
+    if (!(member.*label).empty()) domains.insert(member.*label);
+  if (domains.size() < 2 || !ring.settled()) return std::nullopt;
+  for (const std::string_view domain : domains) {
+    const auto is_outside = [&](NodeId node) { return ring.find(node)->*label != domain; };
+    const auto lost = std::ranges::count_if(ring.parts().present, [&](const auto& list) {
+      return list.size() >= 3 && 2 * std::ranges::count_if(list, is_outside) <= std::ssize(list);
+    });
+    if (lost > 0)
+      return fmt::format(
+          "the loss of {0} '{1}' would leave {2} of {3} partitions without a majority; to survive the loss of any {0}, "
+          "spread the nodes over at least three",
+          kind, domain, lost, ring.partitions());
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> domain_loss_warning(const ring::Ring& ring) {
+  if (auto warning = loss_warning(ring, &ring::Member::zone, "zone")) return warning;
+  return loss_warning(ring, &ring::Member::machine, "machine");
 }
 
 }  // namespace
@@ -117,7 +123,7 @@ void add_placement(const health::Roster& roster, Instant now, port::StatusReply&
     if (problem) status.problems.push_back(*problem);
   status.warnings.insert(status.warnings.end(), warnings.begin(), warnings.end());
   for (const auto& warning : {deferred_machine_warning(roster, {}), changed_labels_warning(roster),
-                              zone_loss_warning(roster.ring()), regroup_warning(roster.ring())})
+                              domain_loss_warning(roster.ring()), regroup_warning(roster.ring())})
     if (warning) status.warnings.push_back(*warning);
 }
 

@@ -99,9 +99,10 @@ class Stop {
     const Shortfall unsafe = count_quorums(ring, after_, level).unsafe;
     if (unsafe.partitions == 0) return {};
     std::string cause = describe_others(unsafe.missing);
+    const std::size_t replicas = std::min(ring.write_lists({0})[0].size(), ring.write_lists({0})[1].size());
     if (cause.empty())
-      cause = fmt::format("their replica count is only {}. If an outage is acceptable, add --allow-outage",
-                          std::min(ring.write_lists({0})[0].size(), ring.write_lists({0})[1].size()));
+      cause = fmt::format("their replica count is only {}{}. If an outage is acceptable, add --allow-outage", replicas,
+                          nodes_.size() > 1 && replicas > 2 ? ", and these nodes hold too many of them" : "");
     return fmt::format("{} of {} partitions would lack a quorum{}, because {}", unsafe.partitions, ring.partitions(),
                        when, cause);
   }
@@ -136,7 +137,7 @@ port::ClientReply judge_stop(const Roster& roster, const port::CanStopRequest& r
                              Instant now) {
   std::set<NodeId> nodes;
   std::vector<std::string> warnings;
-  const port::CanStopReply ask_again{"this node does not know the names of all members yet: ask again"};
+  port::CanStopReply ask_again{"this node does not know the names of all members yet: ask again"};
   const Machines machines(roster, now);
   for (const port::NodeName& name : request.nodes) {
     if (const auto machine = machines.find(name)) {
