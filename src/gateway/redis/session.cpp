@@ -126,7 +126,8 @@ bool Session::read_command() {
   auto words = parser_.next();
   if (words && !words->empty()) {
     ++server_.counters.commands;
-    next_.emplace(find_command(words->front()), *std::move(words));
+    const Command* command = find_command(words->front());
+    next_.emplace(command, *std::move(words));
     return true;
   }
   if (!words) {
