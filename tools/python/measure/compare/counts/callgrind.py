@@ -6,6 +6,7 @@ background work keep their natural share of the instructions.
 
 import ctypes
 import mmap
+import os
 import pathlib
 import re
 import shutil
@@ -55,12 +56,17 @@ class Callgrind:
         execute("gcc", "-O2", "-shared", "-fPIC", pathlib.Path(__file__).with_name("preload.c"), "-o", self.library)
 
     def wrap(self, node: Node) -> None:
-        """Makes the node start under callgrind, which counts nothing yet."""
+        """Makes the node start under callgrind, which counts nothing yet.
+
+        The node inherits no environment. The test runner, for one, makes the allocator fill all memory with junk,
+        which adds a sixth to the counts.
+        """
         with open(node.directory / "control", "w+b") as file:
             file.truncate(ctypes.sizeof(Control))
             self.controls[node] = Control.from_buffer(mmap.mmap(file.fileno(), 0))
         node.wrapper = [
-            "env", f"LD_PRELOAD={self.library}", f"COUNTS_CONTROL={file.name}", f"GLIBC_TUNABLES={TUNABLES}",
+            "env", "--ignore-environment", f"PATH={os.environ['PATH']}", f"LD_PRELOAD={self.library}",
+            f"COUNTS_CONTROL={file.name}", f"GLIBC_TUNABLES={TUNABLES}",
             "valgrind", "--quiet", "--tool=callgrind", "--instr-atstart=no", "--vgdb=no", "--fair-sched=yes",
             f"--callgrind-out-file={node.directory}/profile"]
 
