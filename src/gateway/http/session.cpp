@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/release.hpp"
+#include "gateway/http/json/documents.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/authorization.hpp"
 #include "gateway/http/routing/parameters.hpp"
@@ -40,7 +41,7 @@ Response conflict_response(const Conflict& conflict) {
 void add_other_kind(Response& response, std::string_view kind) {
   Bytes& body = std::get<Bytes>(response.body.front());
   Json json = Json::parse(body);
-  json["other_kind"] = kind;
+  json.update(json_of<documents::OtherKind>(kind));
   body = to_text(json) + "\n";
   response.fields.push_back({"Starling-Other-Kind", std::string(kind)});
 }

@@ -4,15 +4,17 @@
 #include <string_view>
 
 #include "format/msgpack_packer.hpp"
-#include "gateway/results/presence.hpp"
 #include "port/client.hpp"
 #include "protocol/results/backup.hpp"
 #include "protocol/results/node.hpp"
 #include "protocol/results/policy.hpp"
+#include "protocol/results/presence.hpp"
 
 /// Packs results by their lists: pack_as() has an overload for each type of protocol/results. Those for the gateway's
 /// own structs are declared with the structs.
 namespace starling::gateway {
+
+namespace results = protocol::results;
 
 void pack_as(wire::Packer& packer, results::Flag, bool flag);
 /// Packs at most protocol::integer_max, like all that follow from it.
@@ -51,7 +53,7 @@ void pack_as(wire::Packer& packer, List, const auto& from);
 template <class Type>
 void pack_as(wire::Packer& packer, results::OrNil<Type>, const auto& value) {
   if (value)
-    pack_as(packer, Type(), content_of(value));
+    pack_as(packer, Type(), results::content_of(value));
   else
     packer.pack_nil();
 }
@@ -75,10 +77,10 @@ struct FieldPacker : results::RpcSender {
 template <std::derived_from<results::Map> List>
 void pack_as(wire::Packer& packer, List, const auto& from) {
   // Both passes run the same list over the same constant object, so the header counts exactly the fields that follow.
-  PresentFields<FieldCounter<results::RpcSender>> present;
+  results::PresentFields<results::FieldCounter<results::RpcSender>> present;
   List::fields(present, from, results::unused);
   packer.pack_map(static_cast<std::uint32_t>(present.size()));
-  PresentFields<FieldPacker> packed{{{}, packer}};
+  results::PresentFields<FieldPacker> packed{{{}, packer}};
   List::fields(packed, from, results::unused);
 }
 

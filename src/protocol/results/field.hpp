@@ -14,10 +14,17 @@
 ///     MessagePack          gateway/results/packer.hpp
 ///     HTTP's JSON          gateway/http/json/results.hpp
 ///     the C++ client       client/fields.hpp
-///     kvcli -f json        tools/kvcli/output/json_of.hpp, except for keys, buckets and users
+///     kvcli -f json        tools/kvcli/output/json_of.hpp
 ///     the reference and the schemas of openapi.json      tools/generate, which also uses each type's comment
 ///
 /// A node compiles only the `from` column and a client only the `to` column, so neither sees the other's structs.
+///
+/// JSON of another shape than a result is a Document. Only one program writes it, so its list takes whatever it shows
+/// as parameters, and a row has one source. See gateway/http/json/documents.hpp and tools/kvcli/documents.
+///
+///     JSON_FIELD("found", Flag, always, read.found(), "The key exists");
+///
+/// A list includes the rows of another by calling its fields().
 namespace starling::protocol::results {
 
 /// A boolean.
@@ -51,8 +58,10 @@ struct Level {};
 
 // Types that are made of others.
 
-struct Map {};   ///< the base of a type with `fields`
-struct Word {};  ///< the base of a type whose values are its `words`, in the order of the node's enumeration
+struct Map {};       ///< the base of a type with `fields`
+struct Document {};  ///< the base of a JSON object with `fields`
+struct Rows {};      ///< the base of `fields` that are only a part of other lists
+struct Word {};      ///< the base of a type whose values are its `words`, in the order of the node's enumeration
 
 template <class T>
 struct Array {
@@ -99,6 +108,9 @@ concept Is = std::derived_from<std::remove_cvref_t<Visitor>, Base>;
     visit(name, Type(), when, target);                          \
   else                                                          \
     visit(name, Type(), when, source)
+
+/// A field of a Document.
+#define JSON_FIELD(name, Type, when, source, meaning) visit(name, Type(), protocol::results::when, source)
 
 /// A field that HTTP's JSON lacks.
 #define RPC_FIELD(...)                              \

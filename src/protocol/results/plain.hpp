@@ -92,10 +92,12 @@ struct Written : Map {
   static void fields(auto& visit, const auto& from, auto& to) {
     FIELD("other_kind", KeyKind, unless_empty, "0.5.0", from.other_kind, to.other_kind,
           "A delete found no key, but a key of this kind has its name");
-    FIELD("item_version", Number, if_set, "0.6.0", from.reply.version, unused,
-          "Only for an atomic item: its version, or 0 if it is absent");
+    RPC_FIELD("item_version", Number, if_set, "0.6.0", from.reply.version, unused,
+              "Only for an atomic item: its version, or 0 if it is absent");
     FIELD("siblings", Number, always, "0.1.0", from.reply.siblings, to.siblings,
           "The number of values that the key has now");
+    HTTP_FIELD("item_version", Number, if_set, "0.6.0", from.reply.version, unused,
+               "Only for an atomic item: its version, or 0 if it is absent");
     FIELD("context", Opaque, unless_empty, "0.1.0", from.reply.context, to.context,
           "For the next write. Absent if the writer has not seen all the values");
     RPC_FIELD("trace", Array<TraceStep>, unless_empty, "0.2.0", from.reply.trace, to.trace,

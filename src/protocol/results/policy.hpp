@@ -60,8 +60,8 @@ struct BucketList : Map {
   }
 };
 
-/// A user, with permissions and tokens.
-struct User : Map {
+/// A user's name and permissions.
+struct UserGrants : Rows {
   static void fields(auto& visit, const auto& from, auto& to) {
     FIELD("name", Text, always, "0.4.0", from.name, to.name, "The user's name");
     FIELD("read", Array<Bytes>, always, "0.4.0", from.grants.read, to.grants.read,
@@ -73,6 +73,13 @@ struct User : Map {
     FIELD("write_all", Flag, always, "0.4.0", from.grants.write_all, to.grants.write_all,
           "The user may read and write every bucket");
     FIELD("roles", Array<Role>, always, "0.4.0", from.roles, to.grants.roles, "The user's roles");
+  }
+};
+
+/// A user, with permissions and tokens.
+struct User : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    UserGrants::fields(visit, from, to);
     FIELD("token_hash", TokenHash, always, "0.4.0", from.token, to.token_hash, "The hash of the newest token");
     FIELD("previous_token_hash", TokenHash, if_set, "0.4.0", from.previous_token, to.previous_token_hash,
           "The hash of an older token, if one was kept");

@@ -9,8 +9,8 @@
 #include "gateway/handlers/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/batch_items.hpp"
+#include "gateway/http/json/documents.hpp"
 #include "gateway/http/json/errors.hpp"
-#include "gateway/http/json/results.hpp"
 #include "gateway/http/syntax/fields.hpp"
 
 namespace starling::gateway::http {
@@ -79,15 +79,13 @@ class BatchCodec final : public Codec {
     Item& item = items_[owners_[index]];
     if (item.partial) outcome = combine(*std::move(item.partial), std::move(outcome));
     if (--item.missing > 0) return void(item.partial = std::move(outcome));
-    Json json = std::move(item.name);
-    if (const auto* failure = std::get_if<port::Failure>(&outcome)) {
-      json["error"] = json_of_error(failure->error, failure->acked);
-    } else if (const auto* read = std::get_if<port::GetReply>(&outcome)) {
-      add_read(json, *read, call.signer());
-    } else {
-      add_written(json, std::get<port::PutReply>(outcome));
-    }
-    if (!call.other_kind.empty()) json["other_kind"] = call.other_kind;
+    Json json;
+    if (const auto* failure = std::get_if<port::Failure>(&outcome))
+      json = json_of<documents::BatchFailure>(item, *failure);
+    else if (const auto* read = std::get_if<port::GetReply>(&outcome))
+      json = json_of<documents::BatchRead>(item, ReadView(*read, call.signer()), call.other_kind);
+    else
+      json = json_of<documents::BatchWritten>(item, WrittenView{std::get<port::PutReply>(outcome)}, call.other_kind);
     item.text = to_text(json) + (lines_ ? "\n" : &item == &items_.back() ? "" : ",");
     item.text.shrink_to_fit();
     gathered_bytes_ += item.text.size();
@@ -102,7 +100,8 @@ class BatchCodec final : public Codec {
 
  private:
   struct Item {
-    Json name;
+    std::optional<Bytes> bucket;
+    Bytes key;
     std::size_t missing{};  ///< outcomes: a put has one for each value
     std::optional<Outcome> partial{};
     Bytes text{};
@@ -141,10 +140,7 @@ class BatchCodec final : public Codec {
     else
       for (std::size_t i = 0; i < item.values.size(); ++i) batch.items.emplace_back(put_of(*key, item, i));
 
-    Json name = Json::object();
-    if (item.bucket) name["bucket"] = json_of_bytes(*item.bucket);
-    name["key"] = json_of_bytes(item.key);
-    items_.push_back({std::move(name), batch.items.size() - owners_.size()});
+    items_.push_back({std::move(item.bucket), std::move(item.key), batch.items.size() - owners_.size()});
     owners_.resize(batch.items.size(), items_.size() - 1);
     return {};
   }

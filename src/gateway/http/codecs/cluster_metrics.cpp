@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "gateway/results/presence.hpp"
+#include "protocol/results/presence.hpp"
 #include "protocol/results/status.hpp"
 
 namespace starling::gateway::http {
@@ -28,7 +28,7 @@ Metric members_by_state(const port::StatusReply& status) {
     const auto count = std::ranges::count_if(
         status.members, [&](const port::MemberInfo& member) { return member.in_ring && member.update.state == state; });
     members.samples.push_back(
-        {{{"state", std::string(word_of(results::MemberState(), state))}}, static_cast<double>(count)});
+        {{{"state", std::string(word_of(protocol::results::MemberState(), state))}}, static_cast<double>(count)});
   }
   return members;
 }

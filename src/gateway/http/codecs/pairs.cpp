@@ -13,26 +13,25 @@
 #include "base/utf8.hpp"
 #include "gateway/channel.hpp"
 #include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/json/documents.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/json/read_json.hpp"
-#include "gateway/http/json/results.hpp"
 #include "gateway/operation/names.hpp"
 
 namespace starling::gateway::http {
+
+Json documents::json_as(Encoded, BytesView bytes) {
+  const auto is_control = [](unsigned char byte) {
+    return (byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r') || byte == 0x7f;
+  };
+  const bool is_binary = !is_utf8(bytes) || std::ranges::any_of(bytes, is_control);
+  return json_of<Encoded>(is_binary, is_binary ? BytesView(to_base64(bytes)) : bytes);
+}
 
 namespace {
 
 /// The status if some keys are absent, too large to be shown, or not written.
 constexpr std::uint16_t partly = 206;
-
-Json to_encoded(BytesView bytes) {
-  const auto is_control = [](unsigned char byte) {
-    return (byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r') || byte == 0x7f;
-  };
-  if (is_utf8(bytes) && std::ranges::none_of(bytes, is_control))
-    return {{"encoding", "string"}, {"data", std::string(bytes)}};
-  return {{"encoding", "binary"}, {"data", to_base64(bytes)}};
-}
 
 Result<Bytes> from_encoded(const Json& json, const std::string& what) {
   const bool valid = json.size() == 2 && json.contains("encoding") && json.contains("data") && json["data"].is_string();
@@ -99,11 +98,11 @@ class SetCodec final : public PairsCodec {
   }
 
   Response encode(const Call&, Outcome&&) override {
-    Json failed = Json::array();
+    std::vector<Json> failed;
     for (std::size_t i = 0; i < keys_.size(); ++i)
       if (failed_.contains(puts_[i])) failed.push_back(keys_[i]);
     return json_response(failed.empty() ? 200 : partly,
-                         {{"keys_added", keys_.size() - failed.size()}, {"keys_failed", failed}});
+                         json_of<documents::PairsAdded>(keys_.size() - failed.size(), failed));
   }
 
  private:
@@ -133,14 +132,16 @@ class FetchCodec final : public PairsCodec {
     if (const auto* page = std::get_if<port::ScanReply>(&outcome)) {
       texts_.emplace_back();
       for (const auto& item : page->items)
-        add_values(texts_.back(), to_encoded(item.key), item.values, call.signer(item.key));
+        add_values(texts_.back(), json_as(documents::Encoded(), BytesView(item.key)), item.values,
+                   call.signer(item.key));
       return;
     }
     const auto& values = std::get<port::GetReply>(outcome).values;
     complete_ = complete_ && !values.empty();
     if (endpoint_.route->path == "/query")
-      return add_pair(texts_[index], {{"key", keys_[index]}, {"value", !values.empty()}});
-    if (values.empty()) add_pair(texts_[index], {{"key", keys_[index]}, {"value", nullptr}});
+      return add_pair(texts_[index], json_of<documents::KeyPresence>(keys_[index], !values.empty()));
+    if (values.empty())
+      add_pair(texts_[index], json_of<documents::EncodedPair>(keys_[index], std::nullopt, std::nullopt));
     add_values(texts_[index], keys_[index], values, call.signer());
   }
 
@@ -173,12 +174,10 @@ class FetchCodec final : public PairsCodec {
   /// Shows a large value as null, which these clients understand, with its address beside it.
   void add_values(Bytes& text, const Json& key, const std::vector<Bytes>& values, const large::Signer& signer) {
     for (const Bytes& stored : values) {
-      if (format::large::manifest_in(stored)) {
-        complete_ = false;
-        add_pair(text, {{"key", key}, {"value", nullptr}, {"large", json_of_stored(stored, signer)}});
-      } else {
-        add_pair(text, {{"key", key}, {"value", to_encoded(std::get<Bytes>(format::large::unwrap(stored).value))}});
-      }
+      const auto view = view_if_large(stored, signer);
+      if (view) complete_ = false;
+      const auto value = view ? std::nullopt : std::optional(format::large::value_in(stored));
+      add_pair(text, json_of<documents::EncodedPair>(key, value, view));
     }
   }
 

@@ -114,9 +114,7 @@ Response negotiate(const Request& request, port::GetReply& reply, const std::str
     return one_value(request, format::large::unwrap(std::move(reply.values.front())), etag);
   if (count > 1 && weight_of(accepted, "multipart/mixed") > weight_of(accepted, "application/json"))
     return multipart(std::move(reply.values), etag);
-  Json json = Json::object();
-  add_read(json, reply, signer);
-  return json_response(count > 1 ? 300 : 200, json);
+  return json_response(count > 1 ? 300 : 200, json_as(results::Read(), ReadView(reply, signer)));
 }
 
 std::string version_tag(std::uint64_t version) { return fmt::format("\"{}\"", version); }
@@ -131,7 +129,7 @@ Response negotiate(const Request& request, port::AtomicReply& reply) {
         fmt::format("the key holds a Redis {}, not a string: send Accept: application/json", name_of(reply.type));
     return json_response(406, json_of_error({ErrorCode::invalid, fault}, {}));
   }
-  return json_response(200, json_of_atomic(reply));
+  return json_response(200, json_as(results::AtomicState(), AtomicView(reply)));
 }
 
 void add_ttl_header(Response& response, std::uint64_t ttl_ms) {

@@ -7,6 +7,7 @@
 
 #include "format/large/chunks.hpp"
 #include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/json/documents.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/origin.hpp"
 #include "gateway/http/syntax/fields.hpp"
@@ -69,9 +70,10 @@ class UploadCodec final : public Codec {
     if (progress == nullptr) return Response(204);
     const std::uint64_t offset = progress->token.bytes;
     if (call.method->has(protocol::upload))
-      return json_response(200, {{"offset", offset}}).with("Starling-Offset", std::to_string(offset));
+      return json_response(200, json_of<documents::UploadOffset>(offset))
+          .with("Starling-Offset", std::to_string(offset));
     const std::string url = base_url(request_) + path_of(signed_with(call.secret, progress->token));
-    return json_response(201, {{"upload", url}}).with("Location", url).with("Starling-Offset", "0");
+    return json_response(201, json_of<documents::UploadBegun>(url)).with("Location", url).with("Starling-Offset", "0");
   }
 };
 

@@ -70,8 +70,7 @@ class WriteCodec final : public Codec {
       warning =
           "the condition was not checked atomically, so a concurrent write may have passed it too: "
           "that needs an atomic key, or a bucket with atomic items";
-    Json json = Json::object();
-    add_written(json, written, warning);
+    const Json json = json_as(results::Written(), WrittenView{.reply = written, .warning = warning});
     Response response = with_version(json_response(200, json), {.version = written.version.value_or(0)});
     if (written.context.empty()) return response;
     return std::move(response).with("Starling-Context", to_base64(written.context));

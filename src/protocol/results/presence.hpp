@@ -6,9 +6,7 @@
 #include "protocol/results/field.hpp"
 
 /// Decides which fields of a result are sent, for MessagePack and JSON alike.
-namespace starling::gateway {
-
-namespace results = protocol::results;
+namespace starling::protocol::results {
 
 /// Returns what an optional or a pointer holds, and any other value as it is.
 const auto& content_of(const auto& value) {
@@ -17,6 +15,9 @@ const auto& content_of(const auto& value) {
   else
     return value;
 }
+
+/// Returns the source of a field that is present `if_set`. A temporary `value` lives until the end of its row.
+const auto* only_if(bool present, const auto& value) { return present ? &value : nullptr; }
 
 template <class T>
 bool is_empty(const T& value) {
@@ -29,18 +30,18 @@ bool is_empty(const T& value) {
 /// Visits a list, and calls `Sender::send` with each field that is present.
 template <class Sender>
 struct PresentFields : Sender {
-  [[gnu::always_inline]] void operator()(std::string_view name, auto type, results::Always, const auto& value) {
+  [[gnu::always_inline]] void operator()(std::string_view name, auto type, Always, const auto& value) {
     this->send(name, type, value);
   }
-  [[gnu::always_inline]] void operator()(std::string_view name, auto type, results::IfSet, const auto& value) {
+  [[gnu::always_inline]] void operator()(std::string_view name, auto type, IfSet, const auto& value) {
     if (value) this->send(name, type, *value);
   }
-  [[gnu::always_inline]] void operator()(std::string_view name, auto type, results::UnlessEmpty, const auto& value) {
+  [[gnu::always_inline]] void operator()(std::string_view name, auto type, UnlessEmpty, const auto& value) {
     if (!is_empty(value)) this->send(name, type, value);
   }
 };
 
-/// A sender that only counts. `Protocol` is results::RpcSender or results::HttpSender.
+/// A sender that only counts. `Protocol` is RpcSender or HttpSender.
 template <class Protocol>
 class FieldCounter : public Protocol {
  public:
@@ -52,7 +53,7 @@ class FieldCounter : public Protocol {
 };
 
 /// Returns the word for an enumerator or a flag. A string is a word already.
-template <std::derived_from<results::Word> Type, class T>
+template <std::derived_from<Word> Type, class T>
 std::string_view word_of(Type, T value) {
   if constexpr (std::same_as<T, std::string_view>)
     return value;
@@ -60,4 +61,4 @@ std::string_view word_of(Type, T value) {
     return Type::words.at(static_cast<std::size_t>(value));
 }
 
-}  // namespace starling::gateway
+}  // namespace starling::protocol::results
