@@ -7,6 +7,7 @@
 #include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/backup/key_flags.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/output/output.hpp"
 
 namespace starling::cli {
@@ -56,7 +57,8 @@ ExitCode run_keygen(Session& session, const std::string& path) {
   const auto fingerprint = backup::create_key_files(path);
   if (!fingerprint) return Console().finish(std::unexpected(fingerprint.error()));
   if (session.settings.format == Format::json)
-    print_json({{"file", json_bytes(path)}, {"public_file", json_bytes(path + ".pub")}, {"fingerprint", *fingerprint}});
+    print_as<documents::WrittenFile>(path,
+                                     documents::FileFacts{.public_file = path + ".pub", .fingerprint = *fingerprint});
   else
     print_line(
         fmt::format("Wrote backup key {0} to {1}, and its public key to {1}.pub.\n"

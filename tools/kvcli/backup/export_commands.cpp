@@ -8,6 +8,7 @@
 #include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/backup/key_flags.hpp"
+#include "kvcli/documents/backup.hpp"
 #include "kvcli/output/output.hpp"
 
 namespace starling::cli {
@@ -42,16 +43,10 @@ ExitCode run_import(Session& session, const backup::ImportOptions& options) {
   return run_job(session, options.buckets, [&](const backup::Environment& environment) -> backup::Outcome<> {
     const auto counts = backup::import_keys(environment, options);
     if (!counts) return std::unexpected(counts.error());
-    if (session.settings.format != Format::json) {
+    if (session.settings.format == Format::json)
+      print_as<documents::Import>(*counts);
+    else
       summarise_import(*counts, options.existing, environment.observer);
-      return {};
-    }
-    Json json{{"written", counts->written.count},
-              {"unchanged", counts->unchanged.count},
-              {"skipped", counts->skipped.count},
-              {"failed", counts->failed.count}};
-    if (counts->expired.count > 0) json["expired"] = counts->expired.count;
-    print_json(json);
     return {};
   });
 }

@@ -5,6 +5,7 @@
 #include "backup/redis_import.hpp"
 #include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
+#include "kvcli/documents/backup.hpp"
 #include "kvcli/output/output.hpp"
 
 namespace starling::cli {
@@ -55,11 +56,7 @@ ExitCode run_redis_import(Session& session, const RedisImportArguments& argument
     if (session.settings.format != Format::json)
       summarise_redis_import(*counts, environment.observer);
     else
-      print_json({{"written", counts->written},
-                  {"unchanged", counts->unchanged},
-                  {"skipped", counts->skipped},
-                  {"expired", counts->expired},
-                  {"failed", counts->failed}});
+      print_as<documents::RedisImport>(*counts);
     return {};
   });
 }

@@ -5,6 +5,7 @@
 #include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/backup/key_flags.hpp"
+#include "kvcli/documents/backup.hpp"
 #include "kvcli/output/agreement.hpp"
 #include "kvcli/output/output.hpp"
 
@@ -116,15 +117,7 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
   backup::Observer& observer = environment.observer;
   backup::RestoreCounts counts;
   const auto keys = backup::restore_backup(environment, chain, options, cluster, counts);
-  if (format == Format::json)
-    print_json({{"restored", counts.restored()},
-                {"created", counts.created},
-                {"changed", counts.changed},
-                {"unchanged", counts.unchanged},
-                {"kept", counts.kept + counts.atomic_kept + counts.atomic_outliving},
-                {"still_deleted", counts.deleted},
-                {"removed", counts.removed},
-                {"expired", counts.expired}});
+  if (format == Format::json) print_as<documents::Restore>(counts);
   if (!keys && (observer.cancelled() || keys.error().kind != backup::Failure::Kind::local ||
                 options.mode == RestoreMode::exact)) {
     if (metadata.users > 0) observer.note(backup::count_users(metadata.users) + " not restored: they come last");

@@ -9,6 +9,7 @@
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/large_values.hpp"
 #include "kvcli/data/other_kind.hpp"
+#include "kvcli/documents/atomic.hpp"
 #include "kvcli/session/pages.hpp"
 #include "redis/encoding/value_json.hpp"
 #include "starling/watch.hpp"
@@ -57,16 +58,8 @@ void mention_collection(const api::AtomicValue& state) {
   if (state.type != api::AtomicType::string) say(fmt::format("a Redis {}, shown as JSON", type_name(state)));
 }
 
-Json with_state(Json object, const api::AtomicValue& state) {
-  object["found"] = state.found();
-  object["value"] = nullptr;
-  if (state.found()) redis::add_value(object, client::stored_type(state.type), state.value);
-  object["version"] = state.version;
-  return with_ttl(std::move(object), state.ttl);
-}
-
 void print_watched(Format format, const std::string& key, const api::AtomicValue& state) {
-  if (format == Format::json) return print_json(with_state({{"key", json_bytes(key)}}, state));
+  if (format == Format::json) return print_as<documents::AtomicGet>(key, state);
   if (format != Format::raw) return print_labelled(fmt::to_string(state.version), state, false);
   mention_collection(state);
   print_fields({shown_value(state)}, true);
@@ -93,8 +86,7 @@ ExitCode atomic_get(Session& session, api::Client& client, const AtomicArguments
   const Format format = session.settings.format;
   const ExitCode code = state->found() ? ExitCode::ok : report_absent();
   const bool plain = !state->found() && mention_namesake(session, client, arguments, "get");
-  if (format == Format::json)
-    print_json(with_other_kind(with_state({{"key", json_bytes(arguments.key)}}, *state), plain, "plain"));
+  if (format == Format::json) print_as<documents::AtomicGet>(arguments.key, *state, plain);
   if (format == Format::json || !state->found()) return code;
   mention_collection(*state);
   const std::string shown = shown_value(*state);
@@ -132,11 +124,10 @@ ExitCode put_atomic_value(Session& session, api::Client& client, const AtomicArg
   mention_namesake(session, client, arguments, "put");
   const bool json = session.settings.format == Format::json;
   if (written->applied) {
-    json ? print_json({{"applied", true}, {"version", written->version}})
-         : print_line(fmt::to_string(written->version));
+    json ? print_as<documents::AtomicPut>(*written) : print_line(fmt::to_string(written->version));
     return ExitCode::ok;
   }
-  if (json) print_json(with_state({{"applied", false}}, *written));
+  if (json) print_as<documents::AtomicConflict>(*written);
   say(written->found() ? fmt::format("not written: the key exists with version {}", written->version)
                        : "not written: the key does not exist");
   return ExitCode::conflict;
@@ -152,8 +143,7 @@ ExitCode atomic_delete(Session& session, api::Client& client, const AtomicArgume
   const auto removed = api::AtomicKeys(client).remove(arguments.key, atomic_options(session, arguments));
   if (!removed) return report_atomic_error(removed.error());
   const bool plain = mention_namesake(session, client, arguments, "delete");
-  if (session.settings.format == Format::json)
-    print_json(with_other_kind({{"applied", removed->applied}}, plain, "plain"));
+  if (session.settings.format == Format::json) print_as<documents::AtomicDelete>(*removed, plain);
   if (removed->applied) return ExitCode::ok;
   if (!arguments.options.if_version) return report_absent();
   say("not deleted: the key is absent or has another version");
@@ -165,7 +155,7 @@ ExitCode atomic_add(Session& session, api::Client& client, const AtomicArguments
   if (!count) return report_atomic_error(count.error());
   if (count->value == arguments.amount) mention_namesake(session, client, arguments, "put");  // it may be new
   if (session.settings.format == Format::json)
-    print_json(with_ttl({{"value", count->value}, {"version", count->version}}, count->ttl));
+    print_as<documents::AtomicAdd>(*count);
   else
     print_line(fmt::to_string(count->value));
   return ExitCode::ok;
@@ -186,10 +176,7 @@ ExitCode atomic_list(Session& session, api::Client& client, const ListArguments&
     if (!page) return report_atomic_error(page.error());
     for (const api::AtomicItem& item : page->items) {
       if (format == Format::json) {
-        Json line = {{"key", json_bytes(item.key)}, {"version", item.version}};
-        if (arguments.values) redis::add_value(line, client::stored_type(item.type), item.value);
-        if (item.type != api::AtomicType::string) line["type"] = type_name(item);
-        print_json(with_ttl(std::move(line), item.ttl));
+        print_as<documents::AtomicLine>(item, arguments.values);
       } else if (arguments.values) {
         print_labelled(item.key, item, format == Format::raw);
       } else {

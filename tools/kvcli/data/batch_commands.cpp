@@ -13,6 +13,7 @@
 #include "kvcli/data/large_values.hpp"
 #include "kvcli/data/other_kind.hpp"
 #include "kvcli/data/pair_reader.hpp"
+#include "kvcli/documents/keys.hpp"
 #include "kvcli/output/output.hpp"
 
 /// mget and mput: many keys, each with an outcome of its own.
@@ -60,8 +61,7 @@ void note(ExitCode& all, ExitCode one) {
 
 ExitCode show_one(Format format, const std::string& key, const api::Holding& reading, bool other_kind) {
   if (format == Format::json) {
-    Json line = {{"key", json_bytes(key)}, {"found", reading.found()}, {"values", json_values(reading.values)}};
-    print_json(with_other_kind(with_ttl(std::move(line), reading), other_kind));
+    print_as<documents::MgetLine>(key, reading, other_kind);
   } else {
     for (const api::AnyValue& value : reading.values)
       if (!value.is_large()) print_fields({key, value.bytes}, format == Format::raw);
@@ -172,7 +172,7 @@ ExitCode mput(Session& session, api::Client& client, const BatchArguments& argum
     if (!written[i])
       note(all, report((*items)[i].key, written[i].error()));
     else if (session.settings.format == Format::json)
-      print_json({{"key", json_bytes((*items)[i].key)}, {"siblings", written[i]->siblings}});
+      print_as<documents::MputLine>((*items)[i].key, *written[i]);
   }
   if (!arguments.collection) mention_atomic_keys(session, client, stored, "put");
   return all;

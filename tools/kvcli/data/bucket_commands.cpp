@@ -6,6 +6,7 @@
 #include "kvcli/data/commands.hpp"
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/prefix_commands.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/security/policy_report.hpp"
 #include "starling/buckets.hpp"
 
@@ -31,7 +32,7 @@ ExitCode set_bucket(Session& session, api::Client& client, const BucketArguments
                       !done->changed ? "The bucket had these defaults already."
                       : ttl          ? "The defaults are set. Stored values keep their deadlines."
                                      : "The defaults are set.",
-                      {{"name", json_bytes(arguments.name)}});
+                      {.bucket = arguments.name});
   if (done->changed && compress) say("Stored values keep their compression until they are written again.");
   if (done->changed && replace == true) say("Keys that already have siblings may now lose all but the latest.");
   return ExitCode::ok;
@@ -43,23 +44,13 @@ ExitCode list_buckets(Session& session, api::Client& client) {
   const bool has_items = std::ranges::any_of(
       listed->buckets, [](const auto& bucket) { return bucket.items > 0 || bucket.defaults.atomic_items; });
   Table table({"BUCKET", "KEYS", "SIZE", "CONFLICTS", "TTL", "R", "W", "COMPRESSION", has_items ? "ITEMS" : ""});
-  for (const auto& [name, keys, bytes, defaults, items] : listed->buckets) {
-    const std::string conflicts = defaults.replace.value_or(false) ? "latest" : "siblings";
-    const std::string r = client::level_name(defaults.r.value_or(api::Level()));
-    const std::string w = client::level_name(defaults.w.value_or(api::Level()));
-    const std::string compression = defaults.compress.value_or(true) ? "zstd" : "none";
-    const auto ttl = defaults.ttl.value_or(std::chrono::milliseconds());
-    Json line = {{"name", json_bytes(name)},  {"keys", keys}, {"bytes", bytes},
-                 {"conflicts", conflicts},    {"r", r},       {"w", w},
-                 {"compression", compression}};
-    if (items > 0) line["items"] = items;
-    if (defaults.atomic_items) line["atomic_items"] = true;
-    if (session.settings.format == Format::json)
-      print_json(with_ttl(std::move(line), ttl));
-    else
-      table.add({name.empty() ? "''" : name, fmt::to_string(keys), bytes_in_words(bytes), conflicts, ttl_text(ttl), r,
-                 w, compression,
-                 has_items ? fmt::format("{}{}", items, defaults.atomic_items ? " (atomic)" : "") : ""});
+  for (const api::BucketInfo& bucket : listed->buckets) {
+    if (session.settings.format == Format::json) print_as<documents::BucketLine>(bucket);
+    const auto& [name, keys, bytes, defaults, items] = bucket;
+    const documents::BucketWords words(defaults);
+    table.add({name.empty() ? "''" : name, fmt::to_string(keys), bytes_in_words(bytes), words.conflicts,
+               ttl_text(defaults.ttl.value_or(0ms)), words.r, words.w, words.compression,
+               has_items ? fmt::format("{}{}", items, defaults.atomic_items ? " (atomic)" : "") : ""});
   }
   if (listed->buckets.empty())
     say("no bucket with data or defaults was found");

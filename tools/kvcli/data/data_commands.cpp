@@ -14,7 +14,7 @@
 #include "kvcli/data/other_kind.hpp"
 #include "kvcli/data/prefix_commands.hpp"
 #include "kvcli/data/trace_format.hpp"
-#include "kvcli/output/json_of.hpp"
+#include "kvcli/documents/keys.hpp"
 #include "kvcli/output/output.hpp"
 
 /// get, put, delete, exists, list: one key, or a walk over all.
@@ -43,19 +43,6 @@ void say_item_siblings(std::size_t siblings) {
                   siblings));
 }
 
-Json json_reading(const GetArguments& arguments, const api::Holding& there) {
-  Json reading = {{"key", json_bytes(arguments.key)},
-                  {"found", there.found()},
-                  {"values", json_values(there.values)},
-                  {"context", to_base64(there.context)}};
-  if (there.version) reading["version"] = *there.version;
-  if (arguments.options.trace) {
-    reading["origins"] = json_of(there.origins);
-    reading["trace"] = json_of(there.trace);
-  }
-  return with_ttl(std::move(reading), there);
-}
-
 /// What a write is to replace: the context given, none, or what a read finds there now.
 api::Result<std::string> context_for(Session& session, api::Client& client, const WriteArguments& arguments) {
   if (!arguments.reads_first() || arguments.is_conditional()) return std::string();
@@ -76,10 +63,7 @@ ExitCode show_written(Session& session, const KeyScope& scope, const api::Result
                       bool other_kind = false) {
   if (!written) return report(written.error());
   if (session.settings.format == Format::json) {
-    Json line = {
-        {"siblings", written->siblings}, {"context", to_base64(written->context)}, {"stand_ins", written->stand_ins}};
-    if (!written->trace.empty()) line["trace"] = json_of(written->trace);
-    print_json(with_other_kind(std::move(line), other_kind));
+    print_as<documents::Put>(*written, other_kind);
   } else if (!written->trace.empty()) {
     say_trace(**session.client(), written->trace);
   }
@@ -141,7 +125,7 @@ ExitCode get(Session& session, api::Client& client, const GetArguments& argument
     code = there->values.size() > 1 ? refuse_raw(arguments, there->values.size())
                                     : save_value(session, client, there->values.front(), arguments.file);
   else if (session.settings.format == Format::json && !to_file)
-    print_json(with_other_kind(json_reading(arguments, *there), other_kind));
+    print_as<documents::Get>(arguments.key, *there, arguments.options.trace, other_kind);
   else
     code = print_values(session, client, arguments, *there);
   if (arguments.options.trace && (to_file || session.settings.format != Format::json)) {
@@ -214,7 +198,7 @@ ExitCode touch(Session& session, api::Client& client, const WriteArguments& argu
   if (!found) return report(found.error());
   if (!*found) say(fmt::format("there is no such {}", arguments.noun()));
   const bool other_kind = !arguments.collection && mention_atomic_key(session, client, arguments.key, "put --ttl");
-  if (session.settings.format == Format::json) print_json(with_other_kind({{"found", *found}}, other_kind));
+  if (session.settings.format == Format::json) print_as<documents::Touch>(*found, other_kind);
   return *found ? ExitCode::ok : ExitCode::not_found;
 }
 

@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "base/words.hpp"
+#include "kvcli/output/output.hpp"
 
 namespace starling::cli {
 
@@ -26,26 +25,6 @@ void say_expiry(milliseconds ttl, std::string_view key) {
   if (ttl == 0ms) return;
   std::fflush(stdout);
   say(fmt::format("{}{}expires {}", escape_for(stderr, key), key.empty() ? "" : ": ", expiry_text(ttl)));
-}
-
-Json with_ttl(Json object, milliseconds ttl, const std::vector<milliseconds>& ttls) {
-  if (ttl != 0ms) object["ttl_ms"] = ttl.count();
-  if (std::ranges::any_of(ttls, [](milliseconds each) { return each != 0ms; }))
-    for (const milliseconds each : ttls) object["ttls_ms"].push_back(each == 0ms ? Json() : Json(each.count()));
-  return object;
-}
-
-Json with_ttl(Json object, const api::Holding& holding) {
-  std::vector<milliseconds> ttls;
-  for (const api::AnyValue& value : holding.values) ttls.push_back(value.ttl);
-  return with_ttl(std::move(object), holding.ttl, ttls);
-}
-
-Json with_ttl(Json object, const api::ScanItem& item) {
-  std::vector<milliseconds> ttls = item.ttls;
-  ttls.resize(item.values.size());
-  for (const api::AnyValue& value : item.large) ttls.push_back(value.ttl);
-  return with_ttl(std::move(object), item.ttl, ttls);
 }
 
 }  // namespace starling::cli

@@ -2,9 +2,7 @@
 
 #include <chrono>
 #include <string>
-#include <vector>
-
-#include "kvcli/output/output.hpp"
+#include <string_view>
 
 /// Shows times to live. Zero means never.
 namespace starling::cli {
@@ -15,10 +13,5 @@ std::string ttl_text(std::chrono::milliseconds ttl);
 std::string expiry_text(std::chrono::milliseconds ttl);
 /// Tells on standard error when a value expires, if it does.
 void say_expiry(std::chrono::milliseconds ttl, std::string_view key = {});
-
-/// Returns `object` with `ttl_ms` if the key expires, and with `ttls_ms` if any of its values does.
-Json with_ttl(Json object, std::chrono::milliseconds ttl, const std::vector<std::chrono::milliseconds>& ttls = {});
-Json with_ttl(Json object, const api::Holding& holding);
-Json with_ttl(Json object, const api::ScanItem& item);
 
 }  // namespace starling::cli

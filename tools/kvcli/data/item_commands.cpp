@@ -16,6 +16,7 @@
 #include "kvcli/data/key_scope.hpp"
 #include "kvcli/data/listing.hpp"
 #include "kvcli/data/prefix_commands.hpp"
+#include "kvcli/documents/keys.hpp"
 #include "kvcli/output/agreement.hpp"
 #include "kvcli/output/output.hpp"
 #include "kvcli/output/progress.hpp"
@@ -80,7 +81,7 @@ ExitCode list_collection_names(const Settings& settings, api::Client& client) {
   }
   for (const std::string& name : names) {
     if (settings.format == Format::json)
-      print_json({{"collection", json_bytes(name)}});
+      print_as<documents::CollectionLine>(name, std::nullopt);
     else
       print_fields({name}, settings.format == Format::raw);
   }
@@ -99,7 +100,7 @@ ExitCode list_collections(Session& session, api::Client& client, const bool& nam
   }
   for (const auto& [name, items] : sizes) {
     if (settings.format == Format::json)
-      print_json({{"collection", json_bytes(name)}, {"items", items}});
+      print_as<documents::CollectionLine>(name, items);
     else
       print_fields({name, fmt::to_string(items)}, settings.format == Format::raw);
   }
@@ -130,7 +131,8 @@ api::Result<std::uint64_t> run_on_range(const Session& session, api::Client& cli
 ExitCode count_items(Session& session, api::Client& client, const ItemCountArguments& arguments) {
   const auto items = run_on_range(session, client, arguments, RangeAction::count);
   if (!items) return report(items.error());
-  session.settings.format == Format::json ? print_json({{"items", *items}}) : print_line(fmt::to_string(*items));
+  session.settings.format == Format::json ? print_as<documents::RangeCount>(*items, std::nullopt)
+                                          : print_line(fmt::to_string(*items));
   return ExitCode::ok;
 }
 
@@ -150,7 +152,7 @@ ExitCode clear_items(Session& session, api::Client& client, const ItemClearArgum
     if (!items) return report(items.error());
     const std::string plan = describe_range(session, arguments, *items);
     if (arguments.dry_run || *items == 0) {
-      json ? print_json({{"items", *items}, {"deleted", 0}})
+      json ? print_as<documents::RangeCount>(*items, 0U)
            : print_line((arguments.dry_run ? "Would delete " : "Deleted ") + plan);
       return ExitCode::ok;
     }
@@ -165,7 +167,8 @@ ExitCode clear_items(Session& session, api::Client& client, const ItemClearArgum
     say("The deletion may be incomplete: remove the cause, and repeat the command.");
     return exit_code_of(error);
   }
-  json ? print_json({{"deleted", *deleted}}) : print_line("Deleted " + describe_range(session, arguments, *deleted));
+  json ? print_as<documents::RangeCount>(std::nullopt, *deleted)
+       : print_line("Deleted " + describe_range(session, arguments, *deleted));
   return ExitCode::ok;
 }
 
@@ -191,10 +194,8 @@ ExitCode deliver_changes(Format format, const api::ItemChanges& changes, const I
   for (const api::ScanItem& item : changes.items) listing.print(item);
   const std::string position = to_base64(changes.position);
   const bool has_marker = arguments.options.markers && (changes.restart || changes.caught_up());
-  Json line = {{"position", position}};
-  if (has_marker) line[changes.restart ? "restart" : "caught_up"] = true;
   if (format == Format::json)
-    print_json(line);
+    print_as<documents::WatchPosition>(changes, arguments.options.markers);
   else if (has_marker)
     print_line(changes.restart ? "\trestart" : "\tcaught up");
   if (!flush_output()) return report({api::ErrorCode::invalid, {}, "standard output cannot be written"});

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "kvcli/data/expiry.hpp"
 #include "kvcli/data/large_values.hpp"
+#include "kvcli/documents/keys.hpp"
 
 namespace starling::cli {
 namespace {
@@ -18,16 +18,7 @@ bool breaks_lines(const api::ScanItem& item) {
 }  // namespace
 
 void Listing::print(const api::ScanItem& item) {
-  if (format_ == Format::json) {
-    Json line = {{"key", json_bytes(item.key)}};
-    if (values_) {
-      line["values"] = json_values(item.values);
-      for (const Json& large : json_values(item.large)) line["values"].push_back(large);
-    }
-    if (item.version != 0) line["version"] = item.version;
-    if (item.deleted) line["deleted"] = true;
-    return print_json(with_ttl(std::move(line), item));
-  }
+  if (format_ == Format::json) return print_as<documents::ListLine>(item, values_);
   ambiguous_ |= breaks_lines(item);
   if (!values_ || item.deleted) print_fields({item.key}, format_ == Format::raw);
   for (const std::string& value : item.values) print_fields({item.key, value}, format_ == Format::raw);

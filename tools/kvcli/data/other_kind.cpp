@@ -91,11 +91,6 @@ void mention_items(const Session& session, api::Client& client, const std::strin
         fmt::format("a collection has that name, and this command does not apply to it: use 'kvcli item {}'", command));
 }
 
-Json with_other_kind(Json object, bool exists, std::string_view kind) {
-  if (exists) object["other_kind"] = kind;
-  return object;
-}
-
 void mention_unlisted_atomic_keys(const Session& session, api::Client& client, const std::string& prefix) {
   if (has_key_with_prefix(session, api::AtomicKeys(client), prefix))
     mention("there are also atomic keys: 'kvcli atomic list' shows them");

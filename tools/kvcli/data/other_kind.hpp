@@ -22,9 +22,6 @@ bool mention_plain_key(const Session& session, api::Client& client, const std::s
 /// `command`: the one under `kvcli item` that does the same to a collection.
 void mention_items(const Session& session, api::Client& client, const std::string& name, std::string_view command);
 
-/// Adds the member `other_kind`, as in HTTP, if a key of that kind `exists`.
-Json with_other_kind(Json object, bool exists, std::string_view kind = "atomic");
-
 void mention_unlisted_atomic_keys(const Session& session, api::Client& client, const std::string& prefix);
 void mention_unlisted_plain_keys(const Session& session, api::Client& client, const std::string& prefix);
 void mention_collections(const Session& session, api::Client& client, const std::string& bucket);

@@ -12,6 +12,7 @@
 #include "common/interrupt.hpp"
 #include "kvcli/backup/console.hpp"
 #include "kvcli/data/other_kind.hpp"
+#include "kvcli/documents/keys.hpp"
 #include "kvcli/output/agreement.hpp"
 #include "kvcli/output/output.hpp"
 #include "kvcli/output/progress.hpp"
@@ -198,7 +199,7 @@ ExitCode count_matching(Session& session, api::Client& client, const PrefixArgum
   if (const auto code = KeyWalk(session, client, arguments).count(found); code != ExitCode::ok) return code;
   const std::uint64_t keys = selected_of(found, arguments);
   if (session.settings.format == Format::json)
-    print_json({{"keys", keys}, {"atomic_keys", found.atomic}});
+    print_as<documents::Count>(keys, found.atomic);
   else
     print_line(fmt::to_string(keys));
   return ExitCode::ok;
@@ -261,7 +262,7 @@ ExitCode delete_matching(Session& session, api::Client& client, const PrefixArgu
   }
 
   if (session.settings.format == Format::json)
-    print_json({{"keys", keys}, {"atomic_keys", found.atomic}, {"deleted", deleted}, {"changed", changed}});
+    print_as<documents::Clear>(keys, found.atomic, deleted, changed);
   else
     print_line(arguments.dry_run ? "Would delete " + plan
                                  : fmt::format("Deleted {} {}", count_keys(deleted), selection));

@@ -4,11 +4,11 @@
 #include <iostream>
 #include <iterator>
 
-#include "base/base64.hpp"
 #include "kvcli/data/commands.hpp"
 #include "kvcli/data/expiry.hpp"
 #include "kvcli/data/large_values.hpp"
 #include "kvcli/data/other_kind.hpp"
+#include "kvcli/documents/keys.hpp"
 #include "kvcli/output/output.hpp"
 
 /// siblings and resolve: what concurrent writers left behind, and settling it.
@@ -27,9 +27,7 @@ ExitCode siblings(Session& session, api::Client& client, const std::string& key)
   if (!reading->found()) say("there is no such key");
   const bool other_kind = !reading->found() && mention_atomic_key(session, client, key, "get");
   if (session.settings.format == Format::json) {
-    Json line = {
-        {"key", json_bytes(key)}, {"values", json_values(reading->values)}, {"context", to_base64(reading->context)}};
-    print_json(with_other_kind(with_ttl(std::move(line), *reading), other_kind));
+    print_as<documents::Siblings>(key, *reading, other_kind);
   } else {
     const bool expiring = std::ranges::any_of(reading->values, [](const auto& value) { return value.ttl.count() > 0; });
     Table table({"#", "BYTES", "VALUE", expiring ? "EXPIRES" : ""});
@@ -72,8 +70,7 @@ ExitCode resolve(Session& session, api::Client& client, const ResolveArguments& 
   if (reading->found() && !options.ttl) options.ttl = value.ttl;
   api::Result<api::Written> written = rewrite_value(session, client, arguments.key, value, std::move(options));
   if (!written) return report(written.error());
-  if (session.settings.format == Format::json)
-    print_json({{"siblings", written->siblings}, {"value", json_values(std::vector{value}).front()}});
+  if (session.settings.format == Format::json) print_as<documents::Resolve>(*written, value);
   say(reading->values.size() > 1 ? fmt::format("{} siblings resolved into one", reading->values.size())
                                  : "nothing was in conflict; the value is written");
   if (written->siblings <= 1) return ExitCode::ok;

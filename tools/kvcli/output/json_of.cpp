@@ -30,6 +30,8 @@ void omit_empty(Json& object, FieldNames names) {
 
 }  // namespace
 
+void JsonFields::set(std::string_view name, Json&& value) { object[std::string(name)] = std::move(value); }
+
 void keep_as_released(Json& json, protocol::results::Usage) {
   move_after(json, "written_stored_bytes", {"disk_free_bytes"});
   omit_empty(json, {"disk_free_bytes"});

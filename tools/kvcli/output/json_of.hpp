@@ -1,7 +1,9 @@
 #pragma once
 
+#include "base/base64.hpp"
 #include "client/answer.hpp"
 #include "kvcli/output/output.hpp"
+#include "protocol/results/presence.hpp"
 
 /// Shows results as JSON, by their lists of fields (src/protocol/results).
 namespace starling::cli {
@@ -18,8 +20,12 @@ template <class T, class Type = client::ResultType<T>>
 Json json_of(const T& value, Type type = {});
 
 struct JsonFields : protocol::results::Receiver {
-  void operator()(const char* name, auto type, auto, const auto& member) { object[name] = json_of(member, type); }
-  void operator()(const char*, auto, auto, const protocol::results::Unused&) {}
+  void operator()(std::string_view name, auto type, auto, const auto& member) { send(name, type, member); }
+  void operator()(std::string_view, auto, auto, const protocol::results::Unused&) {}
+
+  /// Is compiled once for each type, and not again for each row.
+  [[gnu::noinline]] void send(std::string_view name, auto type, const auto& value) { set(name, json_of(value, type)); }
+  void set(std::string_view name, Json&& value);
 
   Json object;
 };
@@ -27,7 +33,7 @@ struct JsonFields : protocol::results::Receiver {
 template <class T, class Type>
 Json json_of(const T& value, [[maybe_unused]] Type type) {
   if constexpr (requires { typename Type::Otherwise; }) {
-    return json_of(value, typename Type::Otherwise());
+    return value ? json_of(protocol::results::content_of(value), typename Type::Otherwise()) : Json();
   } else if constexpr (requires { value.has_value(); }) {
     return value ? json_of(*value, type) : Json();
   } else if constexpr (requires { typename Type::Item; }) {
@@ -41,6 +47,8 @@ Json json_of(const T& value, [[maybe_unused]] Type type) {
     return std::move(fields.object);
   } else if constexpr (std::same_as<Type, protocol::results::Bytes>) {
     return json_bytes(value);
+  } else if constexpr (std::same_as<Type, protocol::results::Opaque>) {
+    return to_base64(value);
   } else if constexpr (requires { value.time_since_epoch(); }) {
     return std::chrono::floor<std::chrono::milliseconds>(value.time_since_epoch()).count();
   } else if constexpr (requires { value.count(); }) {

@@ -33,19 +33,6 @@ Json json_bytes(std::string_view bytes) {
   return {{"base64", to_base64(bytes)}};
 }
 
-Json json_values(const std::vector<std::string>& values) {
-  Json array = Json::array();
-  for (const std::string& value : values) array.push_back(json_bytes(value));
-  return array;
-}
-
-Json json_values(const std::vector<api::AnyValue>& values) {
-  Json array = Json::array();
-  for (const api::AnyValue& value : values)
-    array.push_back(value.is_large() ? Json{{"size", value.size}} : json_bytes(value.bytes));
-  return array;
-}
-
 void print_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stdout); }
 
 void print_line(std::string_view text) { print_fields({text}, false); }

@@ -16,9 +16,6 @@ using Json = nlohmann::ordered_json;
 
 /// Bytes as JSON has them: a string where they are UTF-8, else {"base64": "..."}.
 Json json_bytes(std::string_view bytes);
-Json json_values(const std::vector<std::string>& values);
-/// A large value is {"size": N}.
-Json json_values(const std::vector<api::AnyValue>& values);
 
 /// Returns `text` for writing to stdout or stderr. On a terminal, control characters not in `keep` are escaped.
 std::string escape_for(std::FILE* stream, std::string_view text, std::string_view keep = {});

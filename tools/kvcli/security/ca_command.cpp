@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/security/cluster_hosts.hpp"
 #include "kvcli/security/commands.hpp"
 #include "kvcli/security/policy_report.hpp"
@@ -49,7 +50,7 @@ ExitCode write_each(const Session& session, const TrustedCertificates& certifica
     const std::string path = directory / fmt::format("starling-{}.pem", certificate.fingerprint);
     if (std::ofstream file(path); !(file << certificate.pem << std::flush))
       return report_file_error(backup::file_error(path, "written").error());
-    session.settings.format == Format::json ? print_json({{"file", json_bytes(path)}}) : print_line(path);
+    session.settings.format == Format::json ? print_as<documents::WrittenFile>(path) : print_line(path);
   }
   return ExitCode::ok;
 }
@@ -72,7 +73,7 @@ ExitCode security_ca(Session& session, const CaArguments& arguments) {
   if (certificates->size() > 1)
     say("Java's keytool imports only the first of these certificates: --split DIR writes a file for each.");
   if (session.settings.format == Format::json)
-    print_json({{"ca", json_bytes(*ca)}});
+    print_as<documents::Authorities>(*ca);
   else
     print_bytes(escape_for(stdout, *ca, "\n") + (ca->ends_with('\n') ? "" : "\n"));
   return ExitCode::ok;

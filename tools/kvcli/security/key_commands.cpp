@@ -6,6 +6,7 @@
 
 #include "backup/private_file.hpp"
 #include "client/credentials.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/security/commands.hpp"
 #include "kvcli/security/policy_report.hpp"
 #include "security/authorities.hpp"
@@ -70,7 +71,7 @@ ExitCode security_init(Session& session, const std::string& path) {
   if (const auto created = backup::create_private_file(path, key->file_text()); !created)
     return report_file_error(created.error());
   if (session.settings.format == Format::json) {
-    print_json({{"file", json_bytes(path)}, {"fingerprint", key->fingerprint()}});
+    print_as<documents::WrittenFile>(path, documents::FileFacts{.fingerprint = key->fingerprint()});
     return ExitCode::ok;
   }
   print_line(fmt::format("Wrote cluster key {} to {}.", key->fingerprint(), path));
@@ -95,7 +96,7 @@ ExitCode write_certificate_login(Session& session, const LoginArguments& argumen
   }
   const std::string& path = arguments.files.front();
   if (const auto created = backup::create_private_file(path, text); !created) return report_file_error(created.error());
-  session.settings.format == Format::json ? print_json({{"file", json_bytes(path)}})
+  session.settings.format == Format::json ? print_as<documents::WrittenFile>(path)
                                           : print_line(fmt::format("The login is in {}.", path));
   return ExitCode::ok;
 }
@@ -112,7 +113,7 @@ ExitCode update_logins(Session& session, const LoginArguments& arguments) {
     if (!changed)
       code = report_file_error(changed.error());
     else if (session.settings.format == Format::json)
-      print_json({{"file", json_bytes(path)}, {"changed", *changed}});
+      print_as<documents::WrittenFile>(path, documents::FileFacts{.changed = *changed});
     else if (kept)
       print_line(path + " still trusts your own authority; only --ca replaces that.");
     else

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "kvcli/output/json_of.hpp"
-
 namespace starling::cli {
 
 ExitCode report_policy_error(const api::Error& error, std::string_view check) {
@@ -23,9 +21,8 @@ ExitCode report_file_error(const backup::Failure& failure) {
 }
 
 void print_policy_report(const Session& session, const api::PolicyReport& report, std::string_view summary,
-                         Json fields) {
-  fields.update(json_of(report));
-  session.settings.format == Format::json ? print_json(fields) : print_line(summary);
+                         const documents::PolicySubject& subject) {
+  session.settings.format == Format::json ? print_as<documents::PolicyReport>(subject, report) : print_line(summary);
   std::fflush(stdout);
   say_unaware(report);
 }

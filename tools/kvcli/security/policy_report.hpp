@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup/environment.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/output/exit_code.hpp"
 #include "kvcli/output/output.hpp"
 #include "kvcli/session/session.hpp"
@@ -16,9 +17,9 @@ namespace starling::cli {
 ExitCode report_policy_error(const api::Error& error, std::string_view check = "kvcli user list");
 ExitCode report_file_error(const backup::Failure& failure);
 
-/// Prints `summary`, or the report and `fields` as JSON.
+/// Prints `summary`, or the subject and the report as JSON.
 void print_policy_report(const Session& session, const api::PolicyReport& report, std::string_view summary,
-                         Json fields = Json::object());
+                         const documents::PolicySubject& subject = {});
 /// Names the members that have not confirmed a change, on standard error.
 void say_unaware(const api::PolicyReport& report);
 

@@ -89,7 +89,7 @@ ExitCode issue_token(const Session& session, const NewLogin& next, std::string_v
   if (delivered && next.file != "-") {
     const std::string& file = next.replaces.empty() ? next.file : next.replaces;
     print_policy_report(session, *sent, fmt::format("{} The login is in {}.", summary, file),
-                        {{"user", next.login.user}, {"file", json_bytes(file)}});
+                        {.user = next.login.user, .file = file});
     return ExitCode::ok;
   }
   say(summary);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <algorithm>
 
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/output/agreement.hpp"
 #include "kvcli/security/commands.hpp"
 #include "kvcli/security/grant_words.hpp"
@@ -16,22 +17,6 @@ namespace {
 
 bool has_valid_old_token(const api::User& user) {
   return !user.previous_token_hash.empty() && !has_passed(user.previous_expires_ms);
-}
-
-Json json_user(const api::User& user) {
-  const api::Grants& grants = user.grants;
-  const auto time = [](std::uint64_t unix_ms) { return unix_ms != 0 ? Json(unix_ms) : Json(); };
-  return {{"name", user.name},
-          {"read", json_values(std::vector(grants.read.begin(), grants.read.end()))},
-          {"write", json_values(std::vector(grants.write.begin(), grants.write.end()))},
-          {"read_all", grants.read_all},
-          {"write_all", grants.write_all},
-          {"roles", grants.roles},
-          {"old_token_valid", has_valid_old_token(user)},
-          {"expires_ms", time(user.expires_ms)},
-          {"last_used_ms", time(user.last_used_ms)},
-          {"old_token_expires_ms", time(user.previous_expires_ms)},
-          {"old_token_last_used_ms", time(user.previous_last_used_ms)}};
 }
 
 ExitCode refuse_no_grants() {
@@ -47,7 +32,7 @@ ExitCode print_grants_change(Session& session, api::Client& client, const std::s
     const std::string flags = grant_flags(user->grants);
     summary += fmt::format(" {} has {}", name, flags.empty() ? "no permissions" : flags);
   }
-  print_policy_report(session, report, summary, {{"user", name}, {"warnings", json_values(warnings)}});
+  print_policy_report(session, report, summary, {.user = name, .warnings = &warnings});
   for (const std::string& warning : warnings) say("Warning: " + warning);
   return ExitCode::ok;
 }
@@ -98,7 +83,7 @@ ExitCode list_users(Session& session, api::Client& client) {
   if (!list) return report(list.error());
   Table table({"NAME", "PERMISSIONS", "LAST USED", "EXPIRES", ""});
   for (const api::User& user : list->users) {
-    if (session.settings.format == Format::json) print_json(json_user(user));
+    if (session.settings.format == Format::json) print_as<documents::UserLine>(user, has_valid_old_token(user));
     if (session.settings.format == Format::raw) print_line(user.name);
     const std::string flags = grant_flags(user.grants);
     table.add({user.name, flags.empty() ? "none" : flags, last_use_text(user.last_used_ms, *list),
@@ -141,7 +126,7 @@ ExitCode drop_old_token(Session& session, api::Client& client, const UserArgumen
   print_policy_report(session, *dropped,
                       dropped->changed ? fmt::format("Only the newest token of {} is valid now.", user->name)
                                        : fmt::format("User {} has no old token. Nothing was changed.", user->name),
-                      {{"user", user->name}});
+                      {.user = user->name});
   return ExitCode::ok;
 }
 
@@ -151,7 +136,7 @@ ExitCode remove_user(Session& session, api::Client& client, const UserArguments&
   print_policy_report(session, *removed,
                       removed->changed ? fmt::format("Removed user {}.", arguments.name)
                                        : fmt::format("There is no user {}. Nothing was changed.", arguments.name),
-                      {{"user", arguments.name}});
+                      {.user = arguments.name});
   return ExitCode::ok;
 }
 
