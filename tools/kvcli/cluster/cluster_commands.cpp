@@ -8,6 +8,7 @@
 #include "kvcli/cluster/client_addresses.hpp"
 #include "kvcli/cluster/commands.hpp"
 #include "kvcli/cluster/peer_names.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/output/member_words.hpp"
 #include "kvcli/output/output.hpp"
 
@@ -33,12 +34,9 @@ ExitCode show_place_of_key(const Session& session, const api::RingInfo& ring, co
   std::size_t partition = client::partition_of(token, ring.assignment.size());
   const std::vector<std::uint32_t>& list = ring.assignment[partition];
   if (session.settings.format == Format::json) {
-    Json replicas = Json::array();
+    std::vector<std::string> replicas;
     for (std::uint32_t member : list) replicas.push_back(member_name(ring, member));
-    print_json({{is_collection ? "collection" : "key", json_bytes(key)},
-                {"token", to_string(token)},
-                {"partition", partition},
-                {"replicas", replicas}});
+    print_as<documents::Placement>(key, is_collection, to_string(token), partition, replicas);
   } else {
     print_line(fmt::format("token {}  partition {}  replicas {}", to_string(token), partition, replica_names(ring, list)));
   }

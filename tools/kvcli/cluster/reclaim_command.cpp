@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "base/time.hpp"
-#include "kvcli/output/json_of.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/output/output.hpp"
 
 namespace starling::cli {
@@ -35,7 +35,7 @@ ExitCode reclaim(Session& session, api::Client& client) {
   const auto status = await_reaping(client);
   if (!status) return report(status.error());
   if (session.settings.format == Format::json) {
-    print_json({{"large_values", *deleted}, {"garbage", json_of(status->garbage)}, {"warnings", status->warnings}});
+    print_as<documents::Reclaim>(*deleted, *status);
     return ExitCode::ok;
   }
   print_line(

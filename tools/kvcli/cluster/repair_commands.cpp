@@ -6,6 +6,7 @@
 
 #include "base/words.hpp"
 #include "kvcli/cluster/commands.hpp"
+#include "kvcli/documents/administration.hpp"
 #include "kvcli/output/member_words.hpp"
 #include "kvcli/output/progress.hpp"
 #include "kvcli/parsing/grammar_builder.hpp"
@@ -181,7 +182,7 @@ ExitCode tell(const Everybody& everybody, const Everybody::Count& count, bool on
   const bool complete = count.unreachable == 0 && (everybody.missing().empty() || (one_partition && count.all > 0));
   if (count.verified == count.all && complete) {
     if (format == Format::json)
-      print_json({{"verified", count.all}});
+      print_as<documents::Verified>(count.all);
     else
       print_line(fmt::format("Verified: {} copies hold the same.", count.all));
     return ExitCode::ok;
