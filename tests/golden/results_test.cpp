@@ -5,6 +5,7 @@
 #include "gateway/handlers/answer.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/routing/parameters.hpp"
+#include "gateway/http/syntax/handles.hpp"
 #include "golden.hpp"
 #include "redis/encoding/collection.hpp"
 
@@ -16,11 +17,27 @@ namespace results = protocol::results;
 using gateway::Call;
 using gateway::Outcome;
 
+template <class T>
+std::string shown(const T& value);
+
+void append(std::string& text, const std::string& part) { text += (text.empty() ? "" : " ") + part; }
+
+std::string braced(const auto&... parts) {
+  std::string text;
+  (append(text, shown(parts)), ...);
+  return "{" + text + "}";
+}
+
+/// Uses the pointers directly, because get<i>() would compile several functions for each member.
+template <auto... members>
+void append_members(std::string& text, const auto& value, api::BoundMembers<members...>) {
+  (append(text, shown(value.*members)), ...);
+}
+
 /// Prints a public struct by its bindings, which are independent of the lists.
 template <class T>
 std::string shown(const T& value) {
   std::string text;
-  const auto add = [&](const auto& part) { text += (text.empty() ? "" : " ") + shown(part); };
   if constexpr (std::same_as<T, std::string>) {
     for (const char byte : value) text += byte >= ' ' && byte <= '~' ? std::string(1, byte) : "%" + hex({&byte, 1});
     return "'" + text + "'";
@@ -33,21 +50,20 @@ std::string shown(const T& value) {
   } else if constexpr (requires { value.count(); }) {
     return shown(value.count());
   } else if constexpr (std::ranges::range<T>) {
-    for (const auto& item : value) add(item);
+    for (const auto& item : value) append(text, shown(item));
     return "[" + text + "]";
   } else if constexpr (std::same_as<T, client::UploadReached>) {
-    return shown(std::tie(value.token, value.offset, value.piece, value.ahead, value.checksum, value.checksum_offset));
-  } else if constexpr (requires { std::tuple_size<T>::value; }) {
-    [&]<std::size_t... i>(std::index_sequence<i...>) { (add(get<i>(value)), ...); }
-    (std::make_index_sequence<std::tuple_size_v<T>>());
+    return braced(value.token, value.offset, value.piece, value.ahead, value.checksum, value.checksum_offset);
+  } else if constexpr (api::HasBindings<T>) {
+    append_members(text, value, typename T::Bindings());
     // Some structs got these members after their bindings were released.
-    if constexpr (requires { value.version; }) add(value.version);
-    if constexpr (requires { value.collection; }) add(value.collection);
-    if constexpr (requires { value.atomic_items; }) add(value.atomic_items);
+    if constexpr (requires { value.version; }) append(text, shown(value.version));
+    if constexpr (requires { value.collection; }) append(text, shown(value.collection));
+    if constexpr (requires { value.atomic_items; }) append(text, shown(value.atomic_items));
     return "{" + text + "}";
   } else {
     const auto& [first, second] = value;
-    return shown(std::tie(first, second));
+    return braced(first, second);
   }
 }
 
@@ -60,7 +76,18 @@ std::string as_both_reads(wire::Reader result) { return as<api::Reading>(result)
 
 std::string as_error(wire::Reader packed) {
   const api::Error error = client::decode_error(packed);
-  return shown(std::tie(error.code, error.outcome, error.message, error.acked, error.retry_after));
+  return braced(error.code, error.outcome, error.message, error.acked, error.retry_after);
+}
+
+/// Returns a body with one item if the format has a list of them, and otherwise an empty one.
+Bytes one_item(protocol::Format format) {
+  switch (format) {
+    case protocol::Format::batch: return R"([{"key": "k", "value": "v"}])";
+    case protocol::Format::batch_delete: return R"([{"bucket": "", "key": {"base64": "/w=="}}])";
+    case protocol::Format::pairs:
+      return R"([{"key": {"data": "aw==", "encoding": "binary"}, "value": {"encoding": "string", "data": "v"}}])";
+    default: return {};
+  }
 }
 
 /// Returns the status and body with which a request, such as "GET /v1/kv", is answered after this outcome.
@@ -73,8 +100,8 @@ std::string http_answer(const std::string& line, const Call& call, Outcome outco
   gateway::Operation operation = http::decode_target(request, endpoint).value();
   const auto codec = http::make_codec(request, endpoint);
   REQUIRE(codec->decode_head(operation));
-  if (endpoint.route->format == protocol::Format::batch) {
-    REQUIRE(codec->decode_body(operation, R"([{"key": "k", "value": "v"}])"));
+  if (const Bytes body = one_item(endpoint.route->format); !body.empty()) {
+    if (request.verb != "GET") REQUIRE(codec->decode_body(operation, body));
     codec->add_part(call, 0, std::exchange(outcome, gateway::Done{}));
   }
   const auto* failure = std::get_if<port::Failure>(&outcome);
@@ -129,8 +156,8 @@ Bytes redis_set() { return redis::make_collection(ValueType::set, {"a", "b"}).va
 Call atomic_exists() { return {.other_kind = "atomic"}; }
 
 void record_plain(Recorder& record) {
-  const std::vector<std::string> gets{"GET /v1/kv/k", "POST /v1/batch/get"};
-  const std::vector<std::string> puts{"PUT /v1/kv/k", "PUT /v1/kv/conditional", "POST /v1/batch/put"};
+  const std::vector<std::string> gets{"GET /v1/kv/k", "POST /v1/batch/get", "POST /fetch", "POST /query"};
+  const std::vector<std::string> puts{"PUT /v1/kv/k", "PUT /v1/kv/conditional", "POST /v1/batch/put", "PUT /set"};
   record("kv.get/bare", port::GetReply{{"v"}, "ctx"}, as_both_reads, gets);
   record("kv.get/absent", port::GetReply{{}, "ctx"}, as_both_reads, gets, atomic_exists());
   record("kv.get/full", port::GetReply{{"\xff", typed_value()}, "ctx", {{{{5}, 6}, 7}}, steps(), {8, 9}}, as_both_reads,
@@ -144,9 +171,10 @@ void record_plain(Recorder& record) {
   record("item.get/absent", port::GetReply{.context = "ctx", .version = 0}, as_both_reads);
   record("kv.put/bare", port::PutReply{2}, as<api::Written>, puts);
   record("kv.put/full", port::PutReply{1, "ctx", {ann, bob}, steps()}, as<api::Written>, puts);
-  record("kv.delete/absent", port::PutReply{0, "ctx"}, as<api::Written>, {"DELETE /v1/kv/k"}, atomic_exists());
+  record("kv.delete/absent", port::PutReply{0, "ctx"}, as<api::Written>, {"DELETE /v1/kv/k", "POST /v1/batch/delete"},
+         atomic_exists());
   record("item.put/full", port::PutReply{.siblings = 1, .context = "ctx", .version = 4}, as<api::Written>,
-         {"PUT /v1/items/k?collection=c"});
+         {"PUT /v1/items/k?collection=c", "POST /v1/batch/items?collection=c"});
   record("kv.touch/bare", port::PutReply{1}, as<bool, results::Touched>, {"PATCH /v1/kv/k?ttl=1s"});
   record("kv.touch/absent", port::PutReply{}, as<bool, results::Touched>, {"PATCH /v1/kv/k?ttl=1s"}, atomic_exists());
   record("kv.exists/bare", port::GetReply{{"v"}}, as<bool>);
@@ -162,7 +190,7 @@ void record_listings(Recorder& record) {
                         {"mixed", {large_value("a/b"), "v", large_value()}, "c3", {7, 0, 0}, 0, {107, 0, 0}},
                         {"large", {large_value("a/b")}, "c4", {8}, 0, {108}},
                         {"no deadlines", {"v"}, "c5", {9}}}};
-  record("kv.scan/full", keys, as<api::ScanPage>, {"GET /v1/kv?bucket=b"},
+  record("kv.scan/full", keys, as<api::ScanPage>, {"GET /v1/kv?bucket=b", "GET /fetch"},
          {.secret = Secret{}, .subject = Bytes("b\0", 2)});
   record("kv.scan/names", keys, as<api::ScanPage>, {"GET /v1/kv"}, names);
   record("kv.scan/versions", keys, as<api::ScanPage>, {}, versions);
@@ -220,7 +248,8 @@ void record_transfers(Recorder& record) {
   summed.bytes = 1024;
   record("kv.upload_begin/bare", Progress{token, 512, 2}, as<client::UploadReached>, {"POST /v1/uploads?key=k"},
          {.secret = Secret{}});
-  record("kv.upload_find/bare", Progress{token, 512, 0, token}, as<client::UploadReached>);
+  record("kv.upload_find/bare", Progress{token, 512, 0, token}, as<client::UploadReached>,
+         {"GET " + http::path_of(token)});
   record("kv.upload_find/full", Progress{summed, 512, 1, summed}, as<client::UploadReached>);
   record("kv.upload_abort/bare", gateway::Done{});
   record("kv.read/bare", gateway::Data{"bytes"}, as<std::string>);

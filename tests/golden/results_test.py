@@ -31,6 +31,7 @@ PACKED = {name.removesuffix("/msgpack"): bytes.fromhex(text) for name, text in L
 NO_SAMPLE = msgpack.packb("UNSUPPORTED the method has no sample") + msgpack.packb(None)
 # The sample, verb, route, status and body of each answer over HTTP.
 ANSWERS = [(name, *text.split(" ", 3)) for name, text in LINES.items() if "/http" in name]
+DOCUMENT_ROUTES = ("/v1/batch/", "/v1/uploads", "/fetch", "/query", "/set")  # their schemas check these
 SIMPLE_TYPES = {bool: "Flag", int: "Number Integer Hash Duration Microseconds Time Level", dict: "Counters",
                 str: 'Text Id IdOrNone Address Level TokenHash "pong"', bytes: "Bytes Opaque Value AtomicContent",
                 list: "StoredKey", type(None): "nil"}
@@ -71,10 +72,10 @@ class Lists(unittest.TestCase):
             with self.subTest(name):
                 self.check("Error" if error else type_of[name.split("/")[0]], error or result, "RPC")
         for name, _, route, status, body in ANSWERS:
-            if status in ("200", "300") and not route.startswith("/v1/batch/"):
+            if status in ("200", "300") and not route.startswith(DOCUMENT_ROUTES):
                 with self.subTest(name):
                     self.check(type_of[name.split("/")[0]], json.loads(body), "HTTP")
-        for name, kind in results.TYPES.items():
+        for name, kind in results.RESULTS.items():
             for field in kind.fields:
                 with self.subTest(f"{name}.{field.name} needs samples in results_test.cpp"):
                     self.assertEqual(self.seen[name, field.name], {True, field.when == "always"})
