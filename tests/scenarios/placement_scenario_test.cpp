@@ -26,11 +26,11 @@ struct Placed : Changing {
   ring::Ring ring() { return newest_ring(world).value(); }
   std::size_t load(HostIndex host) { return ring().partitions_of(world.host(host).id()).size(); }
 
-  /// Returns the problems and warnings of the first node's status.
-  std::string status() {
-    const auto reply = std::get<port::StatusReply>(world.ask(0, port::StatusRequest{}).value());
+  /// Returns the problems and warnings of a node's status.
+  std::string status(HostIndex at = 0) {
+    const auto reply = std::get<port::StatusReply>(world.ask(at, port::StatusRequest{}).value());
     std::string text;
-    for (const auto& problem : reply.problems) text += "problem: " + problem.what + "\n";
+    for (const auto& problem : reply.problems) text += "problem: " + problem.what + "; " + problem.advice + "\n";
     for (const auto& warning : reply.warnings) text += "warning: " + warning + "\n";
     return text;
   }
@@ -273,4 +273,55 @@ TEST_CASE("a name that a node shares with its machine never makes a stop look sa
   CHECK(scene.say(Kind::leave, {"new"}).contains("write 'machine:new'") == (first == "new"));
   scene.settle();
   CHECK(scene.ring().members().size() == (first == "new" ? 5 : 4));
+}
+
+TEST_CASE("advice and reports fit the nodes of one kvnode, from their join to their removal") {
+  Placed scene({.hosts = 4, .machines = 2, .node = Scene::small_node()});
+  const auto change = [&](Kind kind, const std::string& word) {
+    const port::ChangeRequest request{.kind = kind, .nodes = {{word, {}}}};
+    return std::get<port::ChangeReply>(scene.world.ask(0, request).value());
+  };
+  for (const char* name : {"new", "new.2"}) scene.start_one_of(2, name, false);
+  for (const HostIndex host : {4, 5})
+    CHECK(scene.status(host).contains("'kvcli cluster join machine:new' on a member"));
+  for (const auto& load : change(Kind::join, "machine:new").loads) CHECK(load.name != "");
+  scene.settle();
+
+  scene.world.retire(5);
+  for (const Duration wait : {1s, 30s}) {
+    scene.world.run_for(wait);
+    CHECK_FALSE(scene.status().contains("start kvnode"));
+  }
+  for (const std::string& text :
+       {scene.status(), scene.say(Kind::leave, {"machine:new"}), scene.say(Kind::leave, {"new.2"})})
+    CHECK(text.contains("restarts its nodes"));
+
+  scene.world.retire(4);
+  for (std::size_t key = 0; key < key_count; ++key) scene.put(0, key);
+  scene.world.run_for(30s);
+  scene.world.host(0).set_usage({});
+  CHECK(scene.status().contains("start kvnode there again"));
+  CHECK(scene.status().contains("has lagged"));
+
+  const std::string warnings = scene.say(port::ChangeRequest{.kind = Kind::remove, .dry_run = true}, {"new"});
+  CHECK(warnings.contains("these figures hold until the return of new.2"));
+  CHECK(warnings.contains("after that return, the load is skewed"));
+  CHECK(warnings.contains("node.count"));
+
+  change(Kind::remove, "machine:new");
+  CHECK_FALSE(scene.status().contains("has lagged"));
+  scene.settle();
+  CHECK_FALSE(scene.status().contains("has lagged"));
+}
+
+TEST_CASE("the advice on a held join names the whole machine") {
+  Placed scene({.hosts = 12, .machines = 2, .node = Scene::small_node()});
+  for (const char* name : {"new", "new.2"}) scene.start_one_of(2, name);
+  CHECK(scene.status().contains("node.count"));
+  CHECK(scene.status().contains("'kvcli cluster join machine:new --allow-skew'"));
+}
+
+TEST_CASE("a cluster on one machine counts the failures of nodes") {
+  Placed scene({.hosts = 3, .machines = 1, .node = Scene::small_node()});
+  CHECK(std::get<port::StatusReply>(scene.world.ask(0, port::StatusRequest{}).value()).failures_tolerated == 1);
 }

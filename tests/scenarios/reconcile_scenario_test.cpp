@@ -158,10 +158,19 @@ TEST_CASE("machines: the change and the status warn when only two machines are l
   };
   const auto status = [&] { return std::get<port::StatusReply>(fleet.world.ask(0, port::StatusRequest{}).value()); };
   CHECK_FALSE(warns(status(), "the loss of machine"));
+  CHECK(status().failures_tolerated == 1);
+  const port::ReconcileReply refused = fleet.repeat({0, 1, 2, 3});
+  CHECK((refused.state == Fleet::State::blocked));
+  CHECK(refused.message.contains("keys would be on fewer machines"));
+  const port::ChangeRequest five{.kind = port::ChangeRequest::Kind::replicas, .dry_run = true, .replicas = 5};
+  CHECK(warns(std::get<port::ChangeReply>(fleet.world.ask(0, five).value()), "fewer than 5 machines"));
   const port::ChangeRequest leave{.kind = port::ChangeRequest::Kind::leave, .nodes = {{"m2", {}}}};
-  CHECK(warns(std::get<port::ChangeReply>(fleet.world.ask(0, leave).value()), "fewer than 3 machines are left"));
+  CHECK(warns(std::get<port::ChangeReply>(fleet.world.ask(0, leave).value()), "fewer than 3 machines"));
   fleet.reach({0, 1, 2, 3});
   CHECK(warns(status(), "the loss of machine 'm0'"));
+  CHECK(fleet.step({0, 1, 2, 3}).message.contains("the loss of machine 'm0'"));
+  CHECK(status().failures_tolerated == 0);
+  CHECK(fleet.step({0, 1, 2}).message.contains("decommission n3. Warning: the loss of machine 'm0'"));
 }
 
 TEST_CASE("machines: a host name that fits one node means only that node, or the nodes of its node.count") {

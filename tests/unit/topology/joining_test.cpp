@@ -306,7 +306,7 @@ TEST_CASE("nodes that ask each other to be taken in find out that there is no cl
   for (std::size_t house = 0; house < 3; ++house) {
     const std::string words = town[house].founding->waiting_for();
     CHECK(words.find("there is no cluster yet") != std::string::npos);
-    CHECK(words.find("'kvcli cluster init " + to_string(all[house])) != std::string::npos);
+    CHECK(words.find("'kvcli cluster init " + to_string(all[0])) != std::string::npos);
     for (const Address& peer : all) CHECK(words.find(to_string(peer)) != std::string::npos);
     CHECK(town[house].log == std::vector{words});  // once
   }
@@ -314,6 +314,19 @@ TEST_CASE("nodes that ask each other to be taken in find out that there is no cl
   town.run(5s);
   for (std::size_t house = 0; house < 3; ++house) CHECK(town.cluster_of(house) == town.cluster_of(1));
   CHECK(town.cluster_of(1));
+}
+
+TEST_CASE("nodes that are no seeds suggest the same founding as their seed, without nodes that have stopped") {
+  Town town(4);
+  for (std::size_t house = 0; house < 4; ++house) town.ask_to_join(house, {Town::address_of(0)}, true);
+  town.run(10s);
+  town.crash(3);
+  town.run(30s);
+  for (std::size_t house = 0; house < 3; ++house) {
+    REQUIRE(town[house].log.size() == 2);
+    CHECK(town[house].log[0].ends_with("init 10.0.0.1:4702 10.0.0.2:4702 10.0.0.3:4702 10.0.0.4:4702'"));
+    CHECK(town[house].log[1].ends_with("init 10.0.0.1:4702 10.0.0.2:4702 10.0.0.3:4702'"));
+  }
 }
 
 TEST_CASE("a node that a member has answered does not say that there is no cluster, whoever else is in none") {
