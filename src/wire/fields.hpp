@@ -130,7 +130,7 @@ auto fields(Of<FoundingProbe> auto& m) { return std::tie(m.request); }
 constexpr MessageKind kind(Type<FoundingProbeReply>) { return {13, "founding_reply"}; }
 auto fields(Of<FoundingProbeReply> auto& m) {
   return list(m.request, m.node, m.name, m.zone, m.weight, m.cluster, m.peer, since(4, m.speaks), since(4, m.machine),
-              since(5, m.expects_cluster), since(6, m.installation));
+              since(5, m.expects_cluster), since(6, m.installation), since(6, m.unfounded));
 }
 auto fields(Of<FoundingPropose::Contact> auto& m) { return std::tie(m.node, m.peer); }
 constexpr MessageKind kind(Type<FoundingPropose>) { return {14, "founding_propose"}; }

@@ -51,6 +51,7 @@ struct FoundingProbeReply {
   std::string machine{};
   bool expects_cluster{};  ///< it has heard of a cluster, or will found one before the node that asks
   std::string installation{};  ///< the sender's cluster.installation
+  std::vector<Address> unfounded{};  ///< other nodes that have just told the sender that they are in no cluster
   friend bool operator==(const FoundingProbeReply&, const FoundingProbeReply&) = default;
 };
 struct FoundingPropose {
