@@ -150,7 +150,8 @@ struct Status {
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
   /// Client::finish_upgrade() has more to enable. `upgrade_finished` covers only the features of release 0.4.0.
   bool upgrade_pending{};
-  /// So many more replicas of any key can fail before it loses its majority. Absent before release 0.5.0.
+  /// How many more machines (nodes, if all share one) can fail before a key loses its majority. Absent before release
+  /// 0.5.0.
   std::optional<std::uint32_t> failures_tolerated{};
   std::optional<std::chrono::milliseconds> backup_age{};  ///< the time since the last complete backup began
   std::optional<std::chrono::milliseconds> users_age{};   ///< since a majority confirmed the node's list of users

@@ -232,7 +232,7 @@ struct StatusReply {
   wire::Security security{};
   std::vector<std::string> warnings{};  ///< worth knowing, though all may be well
   bool upgrade_pending{};               ///< `cluster upgrade finish` would enable more
-  /// So many more replicas of any key can fail before it loses its majority. Absent without a ring.
+  /// How many more machines (nodes, if all share one) can fail before a key loses its majority. Absent without a ring.
   std::optional<std::uint32_t> failures_tolerated{};
   std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began

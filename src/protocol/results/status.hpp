@@ -200,7 +200,8 @@ struct Status : Map {
     FIELD("partitions_degraded", Number, always, "0.1.0", from.partitions_degraded, to.partitions_degraded,
           "The number of partitions that have a quorum but lack a replica, counted in the same way");
     FIELD("failures_tolerated", Number, if_set, "0.5.0", from.failures_tolerated, to.failures_tolerated,
-          "How many more replicas of any key can fail before it loses its majority. Absent without a ring");
+          "How many more machines (nodes, if all share one) can fail before a key loses its majority. Absent without a "
+          "ring");
     FIELD("members", Array<Member>, always, "0.1.0", from.member_views, to.members, "The known nodes");
     FIELD("change", OrNil<ChangeStatus>, always, "0.1.0", from.change, to.change, "The ring change in progress");
     FIELD("waiting", Array<WaitingJoiner>, always, "0.1.0", from.waiting, to.waiting, "The nodes that wait to join");

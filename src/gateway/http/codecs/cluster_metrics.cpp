@@ -44,7 +44,7 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
   if (status.failures_tolerated)
     metrics.push_back(
         port::gauge("starling_failures_tolerated",
-                    "Number of additional replica failures that every key can tolerate without losing its majority.",
+                    "How many more machines (nodes, if all share one) can fail before a key loses its majority.",
                     number(*status.failures_tolerated)));
   metrics.push_back(port::gauge("starling_problems", "Number of problems that kvcli status reports.",
                                 number(status.problems.size())));
