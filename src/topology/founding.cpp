@@ -136,7 +136,9 @@ void Founding::on_message(NodeId from, const wire::FoundingProbe& probe, Instant
 void Founding::on_message(NodeId from, const wire::JoinAsk& ask, Instant now, port::Outbox& out) {
   if (cluster_) return;
   on_unfounded(ask, now);
-  out.send(from, introduction({}));
+  wire::FoundingProbeReply reply = introduction({});
+  for (const wire::JoinAsk& other : unfounded(now)) reply.unfounded.push_back(other.peer);
+  out.send(from, std::move(reply));
 }
 
 void Founding::on_message(NodeId from, const wire::FoundingProbeReply& reply, Instant now, port::Outbox& out) {
@@ -148,6 +150,8 @@ void Founding::on_message(NodeId from, const wire::FoundingProbeReply& reply, In
                   .machine = reply.machine,
                   .installation = reply.installation},
                  now);
+  if (reply.installation == config_.installation)
+    for (const Address& peer : reply.unfounded) joiner_.on_unfounded(peer, now);
   if (founder_) founder_->on_probe_reply(from, reply, now, out);
   if (seed_poll_) seed_poll_->on_reply(reply);
   if (seed_check_) seed_check_->on_reply(reply);

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/node_name.hpp"
 #include "ring/skew.hpp"
 
 namespace starling::topology {
@@ -24,28 +25,41 @@ std::string labelled(const ring::Member& member, const NameOf& name_of) {
                      member.weight == 1 ? "" : fmt::format(", weight {}", member.weight));
 }
 
-port::Problem hold_problem(const ring::Ring& ring, const ring::Overload& overload, const NameOf& name_of) {
+/// Returns the command that overrides a hold. It names the machine if several of its nodes join.
+std::string forced_join(const ring::Member& joiner, std::span<const ring::Member> members, const NameOf& name_of) {
+  const auto joins_too = [&](const ring::Member& other) {
+    return other.id != joiner.id && other.standing == ring::Standing::joining && share_machine(other, joiner);
+  };
+  return fmt::format("'kvcli cluster join {} --allow-skew'", std::ranges::any_of(members, joins_too)
+                                                                 ? std::string(machine_prefix) + joiner.machine
+                                                                 : name_of(joiner.id));
+}
+
+port::Problem hold_problem(const ring::Ring& ring, const ring::Overload& overload,
+                           std::span<const ring::Member> members, const NameOf& name_of) {
   const ring::Member& joiner = overload.joiner.member;
   const bool new_zone = std::ranges::count(ring.members(), joiner.zone, &ring::Member::zone) == 0;
   const std::string_view domain = new_zone ? "zone" : "machine";
-  return {
-      fmt::format("the join of {0} is held: it would get {1:.0f} of {2} partitions and the members {3:.0f} each, "
-                  "because replicas are spread over {4}s and too few nodes have the same node.{4}",
-                  labelled(joiner, name_of), overload.joiner.fraction * ring.partitions(), ring.partitions(),
-                  overload.others * ring.partitions(), domain),
-      fmt::format("correct its node.{0} and restart it. To add a new {0}, let its nodes join together, or accept the "
-                  "load with 'kvcli cluster join {1} --allow-skew'",
-                  domain, name_of(joiner.id))};
+  return {fmt::format("the join of {0} is held: it would get {1:.0f} of {2} partitions and the members {3:.0f} each, "
+                      "because replicas are spread over {4}s and too few nodes have the same node.{4}",
+                      labelled(joiner, name_of), overload.joiner.fraction * ring.partitions(), ring.partitions(),
+                      overload.others * ring.partitions(), domain),
+          fmt::format(
+              "correct its {} and restart it. To add a new {}, let its nodes join together, or accept the load with {}",
+              new_zone ? "node.zone" : "node.machine or node.count", domain, forced_join(joiner, members, name_of))};
 }
 
 port::Problem skew_problem(const ring::Ring& ring, const ring::Share& light, const ring::Share& heavy,
                            const NameOf& name_of) {
-  return {fmt::format("the load is skewed: {} gets {:.0f} of {} partitions and {} gets {:.0f}, because spreading "
-                      "replicas over zones, machines and nodes comes before weights",
-                      labelled(heavy.member, name_of), heavy.fraction * ring.partitions(), ring.partitions(),
-                      labelled(light.member, name_of), light.fraction * ring.partitions()),
-          "give all zones and machines a similar total weight: add nodes, or correct node.zone, node.machine or "
-          "node.weight, restart those nodes and run 'kvcli cluster relabel'"};
+  return {
+      fmt::format("the load is skewed: {} gets {:.0f} of {} partitions and {} gets {:.0f}{}, because spreading "
+                  "replicas over zones, machines and nodes comes before weights",
+                  labelled(heavy.member, name_of), heavy.fraction * ring.partitions(), ring.partitions(),
+                  labelled(light.member, name_of), light.fraction * ring.partitions(),
+                  light.member.weight == heavy.member.weight ? "" : ", out of proportion to their weights"),
+      "give all zones and machines a similar total weight. If machines differ in node.count, make it equal. Otherwise "
+      "add nodes, or correct node.zone, node.machine or node.weight, restart those nodes and run 'kvcli cluster "
+      "relabel'"};
 }
 
 std::optional<std::string> partition_count_warning(const ring::Ring& ring, std::size_t nodes) {
@@ -84,6 +98,7 @@ std::string as_message(const port::Problem& problem) { return problem.what + "; 
 
 std::vector<HeldJoin> held_joins(const ring::Ring& ring, std::vector<ring::Member> members, const NameOf& name_of) {
   std::vector<HeldJoin> held;
+  const std::vector<ring::Member> all = members;
   const auto split = split_machines(members);
   std::erase_if(members, [&](const ring::Member& node) {
     const auto beside = [&](const ring::Member& member) { return share_machine(member, node); };
@@ -92,8 +107,8 @@ std::vector<HeldJoin> held_joins(const ring::Ring& ring, std::vector<ring::Membe
     held.push_back({node.id,
                     {fmt::format("the join of {} is held: {}", labelled(node, name_of), split_fault(node.machine)),
                      fmt::format("give them one zone, restart them and run 'kvcli cluster relabel', or accept that "
-                                 "with 'kvcli cluster join {} --allow-skew'",
-                                 name_of(node.id))}});
+                                 "with {}",
+                                 forced_join(node, all, name_of))}});
     return true;
   });
   // Holding some nodes raises the load of the others.
@@ -101,7 +116,7 @@ std::vector<HeldJoin> held_joins(const ring::Ring& ring, std::vector<ring::Membe
     const auto overloaded = ring::overloaded_joiners(ring.members(), members, ring.replicas());
     if (overloaded.empty()) return held;
     for (const ring::Overload& overload : overloaded) {
-      held.push_back({overload.joiner.member.id, hold_problem(ring, overload, name_of)});
+      held.push_back({overload.joiner.member.id, hold_problem(ring, overload, all, name_of)});
       std::erase(members, overload.joiner.member);
     }
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/node_name.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::topology {
@@ -16,6 +17,7 @@ constexpr Duration ask_period = 1s;
 constexpr std::size_t members_asked = 8;
 /// Others may just be starting.
 constexpr Duration unfounded_patience = 5s;
+constexpr Duration unfounded_lifetime = 10s;
 
 }  // namespace
 
@@ -34,7 +36,7 @@ void Joiner::stop() {
   inviters_.clear();
   members_.clear();
   unfounded_.clear();
-  unfounded_told_ = 0;
+  unfounded_changed_.reset();
   held_.clear();
   held_logged_.clear();
   at_once_ = false;
@@ -111,17 +113,18 @@ void Joiner::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
 }
 
 void Joiner::on_unfounded(const Address& peer, Instant now) {
-  if (asking() && peer != config_.peer && unfounded_.size() < ring::members_max && unfounded_.insert(peer).second)
-    unfounded_since_ = now;
+  if (!asking() || peer == config_.peer || unfounded_.size() >= ring::members_max) return;
+  if (unfounded_.insert_or_assign(peer, now).second) unfounded_changed_ = now;
 }
 
 /// Members tell a node that asks where others are.
 bool Joiner::nobody_is_in_a_cluster() const { return asking() && members_.empty() && !unfounded_.empty(); }
 
 void Joiner::tell_unfounded(Instant now, port::Outbox& out) {
-  if (!nobody_is_in_a_cluster() || unfounded_told_ == unfounded_.size()) return;
-  if (now < unfounded_since_ + unfounded_patience) return;
-  unfounded_told_ = unfounded_.size();
+  const auto is_silent = [&](const auto& entry) { return now >= entry.second + unfounded_lifetime; };
+  if (std::erase_if(unfounded_, is_silent) > 0) unfounded_changed_ = now;
+  if (!nobody_is_in_a_cluster() || !unfounded_changed_ || now < *unfounded_changed_ + unfounded_patience) return;
+  unfounded_changed_.reset();
   out.notice(port::NoticeKind::not_founded, port::Severity::warning, {}, waiting_for());
 }
 
@@ -185,18 +188,21 @@ std::optional<Founded> Joiner::on_stored(port::Ticket ticket, const Result<stora
 std::string Joiner::waiting_for() const {
   if (!held_.empty()) return held_;
   if (nobody_is_in_a_cluster()) {
-    std::string others;
-    for (const Address& peer : unfounded_) others += " " + to_string(peer);
+    std::set<Address> peers{config_.peer};
+    for (const auto& [peer, heard] : unfounded_) peers.insert(peer);
+    std::string list;
+    for (const Address& peer : peers) list += " " + to_string(peer);
     return fmt::format(
         "there is no cluster yet: neither this node nor any that it has found is in one. Create it once, naming all "
-        "initial members: 'kvcli cluster init {}{}'",
-        to_string(config_.peer), others);
+        "initial members: 'kvcli cluster init{}'",
+        list);
   }
-  const std::string command = fmt::format("'kvcli cluster join {}'", config_.name.empty() ? "NODE" : config_.name);
+  const std::string name = config_.node_count > 1 ? std::string(machine_prefix) + config_.machine : config_.name;
+  const std::string command = fmt::format("'kvcli cluster join {}'", name.empty() ? "NODE" : name);
   if (seeds_.empty() && inviters_.empty() && members_.empty())
     return "this node is in no cluster and has no seeds to ask: run " + command;
   if (!at_once_)
-    return "this node waits for an operator to let it join: run " + command + " to a member" +
+    return "this node waits for an operator to let it join: run " + command + " on a member" +
            (config_.takes_over ? ". If it is a member that has lost its disk, it takes over its place by itself" : "");
   std::string asked;
   for (const Address& seed : seeds_) asked += (asked.empty() ? "" : ", ") + to_string(seed);

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -72,9 +72,8 @@ class Joiner {
   std::vector<Address> seeds_;
   std::vector<NodeId> inviters_;
   std::vector<Address> members_;  ///< as members say; those that come next are asked first
-  std::set<Address> unfounded_;   ///< where nodes are that are in no cluster either
-  Instant unfounded_since_;       ///< it is known of all of them
-  std::size_t unfounded_told_{};  ///< of so many
+  std::map<Address, Instant> unfounded_;      ///< nodes that are in no cluster either, and when that was last heard
+  std::optional<Instant> unfounded_changed_;  ///< until the change is logged
   std::string held_;              ///< why the join is held, as a member said last
   std::string held_logged_;
   bool at_once_{};
