@@ -26,6 +26,15 @@ std::vector<std::size_t> index_by_member(std::span<const Domain> domains) {
 
 }  // namespace
 
+std::string machine_of(const Member& member) { return member.machine.empty() ? to_string(member.id) : member.machine; }
+
+std::map<std::string, std::size_t> machine_sizes(std::span<const Member> members) {
+  std::map<std::string, std::size_t> sizes;
+  for (const Member& member : members)
+    if (member.standing != Standing::leaving) ++sizes[machine_of(member)];
+  return sizes;
+}
+
 void sort_by_domain(std::span<Member> members) {
   std::ranges::sort(
       members, {}, [](const Member& member) { return std::tie(member.zone, member.machine, member.slice, member.id); });

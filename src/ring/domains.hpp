@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "ring/member.hpp"
@@ -15,6 +17,11 @@ struct Domain {
 
   std::size_t size() const { return end - first; }
 };
+
+/// Returns the name of the machine with which the member fails, whatever its zone. Without a name, that is its id.
+std::string machine_of(const Member& member);
+/// Counts the members of each machine, without those that are leaving.
+std::map<std::string, std::size_t> machine_sizes(std::span<const Member> members);
 
 /// Sorts by zone, machine, slice and id.
 void sort_by_domain(std::span<Member> members);

@@ -7,6 +7,7 @@
 #include "admin/change/change_status.hpp"
 #include "admin/plan/machine_changes.hpp"
 #include "admin/plan/placement.hpp"
+#include "admin/plan/placement_status.hpp"
 #include "admin/plan/takeover.hpp"
 #include "base/ensure.hpp"
 #include "health/judge/agreement.hpp"
@@ -42,7 +43,7 @@ class Planner {
                             &Planner::await_others, &Planner::record_machines})
       if (Step step = (this->*rule)()) return step->reply.changed || !is_degraded() ? *std::move(step) : degraded();
     if (is_degraded()) return degraded();
-    return {{State::reconciled, "the members are " + names(health::member_ids(ring_))}};
+    return {{State::reconciled, "the members are " + names(health::member_ids(ring_)) + warning_on(ring_)}};
   }
 
  private:
@@ -51,6 +52,10 @@ class Planner {
 
   static ReconcileStep waiting(std::string why) { return {{State::waiting, std::move(why)}}; }
   static ReconcileStep blocked(std::string why) { return {{State::blocked, std::move(why)}}; }
+  static std::string warning_on(const ring::Ring& ring) {
+    const auto warning = domain_loss_warning(ring);
+    return warning ? ". Warning: " + *warning : "";
+  }
 
   /// Records one wanted node. `meant` has several ids if the node has had several data directories.
   void want(const port::NodeName& name, const std::vector<NodeId>& meant) {
@@ -164,7 +169,18 @@ class Planner {
                       ring_.replicas(), wanted));
     // A wanted member may still be leaving on an earlier order, and has to return first.
     if (members_staying(ring_, intent) < wanted) return moving();
+    if (loses_machines())
+      return blocked(fmt::format(
+          "without {}, keys would be on fewer machines. To accept that, use 'kvcli cluster leave'", names(intent.go)));
     return begin(intent, announce("decommission " + names(intent.go)));
+  }
+
+  /// Judges by where the nodes run now, which the ring records only in the last step.
+  bool loses_machines() const {
+    topology::Intent intent{.come = {}, .go = surplus_down_, .relabelled = changed_labels(roster_)};
+    const std::size_t before = machines_per_key(ring_, intent);
+    intent.go.insert(intent.go.end(), surplus_.begin(), surplus_.end());
+    return machines_per_key(ring_, intent) < before;
   }
 
   Step await_others() const {
@@ -188,7 +204,7 @@ class Planner {
     return begin(intent, announce("record the new machines of its members"));
   }
 
-  ReconcileStep begin(topology::Intent intent, std::string message) const {
+  ReconcileStep begin(topology::Intent intent, const std::string& message) const {
     const auto away = topology::away(roster_.view(now_));
     const auto begun = topology::begin(ring_, intent, away);
     if (!begun) return blocked(begun.error().message);
@@ -197,10 +213,11 @@ class Planner {
       return safe.error().code == ErrorCode::not_ready ? waiting(why) : blocked(why);
     }
     const auto zones = [](const ring::Ring& one) { return ring::zones_spanned(one.parts().present, one.members()); };
-    if (!intent.go.empty() && zones(topology::series_from(*begun, {}).back()) < zones(ring_))
+    const ring::Ring last = topology::series_from(*begun, {}).back();
+    if (!intent.go.empty() && zones(last) < zones(ring_))
       return blocked(fmt::format("without {}, keys would be in fewer zones. To accept that, use 'kvcli cluster leave'",
                                  names(intent.go)));
-    return {{State::waiting, std::move(message), true}, std::move(intent)};
+    return {{State::waiting, message + warning_on(last), true}, std::move(intent)};
   }
 
   std::string announce(const std::string& action) const {

@@ -19,7 +19,7 @@ struct ReconcileStep {
 ///
 /// - Nobody leaves until all wanted nodes are members. So a misspelt name removes nothing.
 /// - Only a running member leaves, because only it can hand over the writes that no other node has.
-/// - No key loses a replica or a zone.
+/// - No key loses a replica, a zone or a machine.
 /// - "Reconciled" needs a majority that confirms this ring.
 ReconcileStep plan_step(const health::Roster& roster, const RingChanges& changes, const port::ChangeRequest& request,
                         PartitionSize size, Instant now);

@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <set>
-
 #include "admin/plan/change_checks.hpp"
+#include "admin/plan/machine_changes.hpp"
 #include "admin/plan/placement_status.hpp"
 #include "membership/node_names.hpp"
 
@@ -24,15 +22,6 @@ std::string on_few_members(std::size_t members, std::uint32_t replicas) {
       members, members, replicas, members == 2 ? "one of them" : "half of them");
 }
 
-std::size_t machines_staying(const ring::Ring& ring, const topology::Intent& intent) {
-  std::set<std::string> machines;
-  for (const auto members : {ring.members(), std::span<const ring::Member>(intent.come)})
-    for (const ring::Member& member : members)
-      if (member.standing != ring::Standing::leaving && std::ranges::count(intent.go, member.id) == 0)
-        machines.insert(member.machine.empty() ? to_string(member.id) : member.machine);
-  return machines.size();
-}
-
 }  // namespace
 
 std::vector<std::string> warnings_on(const health::Roster& roster, Kind kind, const topology::Intent& intent) {
@@ -48,10 +37,12 @@ std::vector<std::string> warnings_on(const health::Roster& roster, Kind kind, co
   const std::size_t left = members_staying(ring, intent);
   if (left > 0 && left < ring.members().size() && left < ring.replicas())
     warnings.push_back(on_few_members(left, ring.replicas()));
-  if (const std::size_t machines = machines_staying(ring, intent);
-      left >= ring.replicas() && machines < ring.replicas() && machines < machines_staying(ring, {}))
-    warnings.push_back(fmt::format(
-        "fewer than {} machines are left, so one machine will hold several replicas of a key", ring.replicas()));
+  const std::size_t replicas = intent.replicas != 0 ? intent.replicas : ring.replicas();
+  const std::size_t machines = machines_per_key(ring, intent);
+  const bool worsens = machines < machines_per_key(ring, {}) || replicas > ring.replicas();
+  if (worsens && machines < replicas && left >= replicas)
+    warnings.push_back(
+        fmt::format("with fewer than {} machines, one machine will hold several replicas of a key", replicas));
   if (intent.replicas == 1) warnings.emplace_back("with 1 replica, the loss of any node loses its keys");
   if (intent.replicas == 2)
     warnings.emplace_back("with 2 replicas, reads and writes at a majority fail for some keys while any node is down");

@@ -6,6 +6,7 @@
 
 #include "base/node_name.hpp"
 #include "health/observe/machines.hpp"
+#include "ring/domains.hpp"
 
 namespace starling::admin {
 
@@ -68,6 +69,12 @@ std::set<std::string> starting_machines(const health::Roster& roster, Instant no
 std::string still_starting(const std::string& machine) {
   return fmt::format("the nodes of machine '{}' join together, and some are still starting: wait a few seconds",
                      machine);
+}
+
+std::size_t machines_per_key(const ring::Ring& ring, const topology::Intent& intent) {
+  const auto members = topology::members_after(ring, intent);
+  const std::size_t replicas = intent.replicas != 0 ? intent.replicas : ring.replicas();
+  return members ? std::min(ring::machine_sizes(*members).size(), replicas) : 0;
 }
 
 Result<std::vector<std::string>> expand_machines(const health::Roster& roster, port::ChangeRequest& request,

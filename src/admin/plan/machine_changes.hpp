@@ -6,6 +6,7 @@
 
 #include "health/observe/roster.hpp"
 #include "port/topology.hpp"
+#include "topology/intent.hpp"
 
 /// Ring changes of whole machines.
 namespace starling::admin {
@@ -14,6 +15,9 @@ namespace starling::admin {
 std::set<std::string> starting_machines(const health::Roster& roster, Instant now);
 /// Returns why the join of such a machine has not begun.
 std::string still_starting(const std::string& machine);
+
+/// Returns on how many machines each key will be after the change, or 0 if the change is invalid.
+std::size_t machines_per_key(const ring::Ring& ring, const topology::Intent& intent);
 
 /// Replaces each machine in a join, leave or removal by the ids of the nodes concerned, and returns warnings.
 /// A removal takes only the members that are down, so that repeating it spares their successors.

@@ -17,16 +17,15 @@ namespace {
 
 /// Counts the partitions that span fewer of the configured machines than they could.
 std::size_t colocated_partitions(const health::Roster& roster) {
-  std::map<std::string, NodeId> first_on;
-  std::map<NodeId, NodeId> machine_of;  // a machine is identified by its first member
-  for (const ring::Member& member : roster.ring().members()) {
-    const std::string machine = as_configured(roster, member).machine;
-    machine_of[member.id] = first_on.emplace(machine.empty() ? to_string(member.id) : machine, member.id).first->second;
-  }
+  std::vector<ring::Member> members;
+  std::map<NodeId, std::string> machine_of;
+  for (const ring::Member& member : roster.ring().members())
+    machine_of[member.id] = ring::machine_of(members.emplace_back(as_configured(roster, member)));
+  const std::size_t machines = ring::machine_sizes(members).size();
   return static_cast<std::size_t>(std::ranges::count_if(roster.ring().parts().present, [&](const auto& list) {
-    std::set<NodeId> machines;
-    for (const NodeId owner : list) machines.insert(machine_of[owner]);
-    return machines.size() < std::min(list.size(), first_on.size());
+    std::set<std::string_view> spanned;
+    for (const NodeId owner : list) spanned.insert(machine_of[owner]);
+    return spanned.size() < std::min(list.size(), machines);
   }));
 }
 
@@ -58,14 +57,11 @@ std::optional<std::string> changed_labels_warning(const health::Roster& roster) 
       names_of(roster.membership, nodes));
 }
 
-/// With one zone, or with fewer than three replicas, nobody expects to survive the loss of a zone.
 std::optional<std::string> regroup_warning(const ring::Ring& ring) {
   if (!ring.settled() || !ring.policy().allows(ring::Feature::slices) || !ring::is_ungrouped(ring.members()))
     return std::nullopt;
   // Slices gain nothing with fewer machines than replicas, or beside machines of one node.
-  std::map<std::string, std::size_t> sizes;
-  for (const ring::Member& member : ring.members())
-    ++sizes[member.machine.empty() ? to_string(member.id) : member.machine];
+  const auto sizes = ring::machine_sizes(ring.members());
   const auto shared = std::ranges::count_if(sizes, [](const auto& machine) { return machine.second > 1; });
   const std::uint32_t partners = ring::most_partners(ring.parts().present);
   if (shared < 2 || sizes.size() < ring.replicas() || partners < sizes.size()) return std::nullopt;
@@ -75,6 +71,7 @@ std::optional<std::string> regroup_warning(const ring::Ring& ring) {
       partners);
 }
 
+/// With one domain, or with fewer than three replicas, nobody expects to survive the loss of a domain.
 std::optional<std::string> loss_warning(const ring::Ring& ring, std::string ring::Member::*label,
                                         std::string_view kind) {
   std::set<std::string_view> domains;
@@ -95,24 +92,23 @@ std::optional<std::string> loss_warning(const ring::Ring& ring, std::string ring
   return std::nullopt;
 }
 
+}  // namespace
+
 std::optional<std::string> domain_loss_warning(const ring::Ring& ring) {
   if (auto warning = loss_warning(ring, &ring::Member::zone, "zone")) return warning;
   return loss_warning(ring, &ring::Member::machine, "machine");
 }
 
-}  // namespace
-
 std::optional<std::string> deferred_machine_warning(const health::Roster& roster, std::vector<ring::Member> joiners) {
   if (roster.ring().policy().allows(ring::Feature::machines)) return std::nullopt;
   std::vector<ring::Member> nodes = std::move(joiners);
   for (const ring::Member& member : roster.ring().members()) nodes.push_back(as_configured(roster, member));
-  std::set<std::string_view> seen;
-  for (const ring::Member& node : nodes)
-    if (!node.machine.empty() && !seen.insert(node.machine).second)
+  for (const auto& [machine, size] : ring::machine_sizes(nodes))
+    if (size > 1)
       return fmt::format(
           "several nodes run on machine '{}', but placement ignores node.machine until the upgrade is finished; run "
           "'kvcli cluster upgrade finish', then 'kvcli cluster relabel'",
-          node.machine);
+          machine);
   return std::nullopt;
 }
 

@@ -21,7 +21,7 @@ struct Quorums {
   Shortfall lost;                      ///< their requests fail now
   std::uint32_t degraded{};            ///< the other partitions that lack a replica
   Shortfall unsafe;                    ///< they lack a quorum of full replicas, which are neither impaired nor pending
-  std::uint32_t failures_tolerated{};  ///< by every partition
+  std::uint32_t failures_tolerated{};  ///< of machines, by every partition; of nodes if all share one machine
 };
 
 /// Returns the replicas that a level needs of a list.
