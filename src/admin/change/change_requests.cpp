@@ -12,6 +12,7 @@
 #include "admin/plan/machine_changes.hpp"
 #include "admin/plan/placement.hpp"
 #include "health/judge/agreement.hpp"
+#include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
 #include "ring/slices.hpp"
 
@@ -100,8 +101,9 @@ Result<> check_presence(const health::Roster& roster, const port::ChangeRequest&
     const bool there = roster.membership.reachable(node);
     if (request.kind == Kind::leave && !there && roster.ring().find(node))
       return fail(ErrorCode::unavailable,
-                  "that node cannot be reached, so it cannot hand over its data: start it again, or if it is lost for "
-                  "good, 'kvcli cluster remove' it");
+                  fmt::format("that node cannot be reached, so it cannot hand over its data: {}, or if it is lost for "
+                              "good, 'kvcli cluster remove' it",
+                              start_advice(roster, std::vector{node})));
   }
   return {};
 }

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "health/judge/can_stop.hpp"
+#include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
 
 namespace starling::admin {
@@ -56,9 +57,9 @@ std::string advice_on(const health::Roster& roster, const auto& nodes) {
                        [&](NodeId node) { return !roster.membership.reachable(node); });
   if (gone.empty()) return "wait; if it takes long, check the logs of these nodes";
   return fmt::format(
-      "start kvnode of {} again, or undo the change with 'kvcli cluster abort' as long as reads go to the "
-      "old owners. A lost node can be removed only after that",
-      names_of(roster.membership, gone));
+      "for {}, {}, or undo the change with 'kvcli cluster abort' as long as reads go to the old owners. A lost node "
+      "can be removed only after that",
+      names_of(roster.membership, gone), start_advice(roster, gone));
 }
 
 /// Of those that the next ring waits for.
@@ -84,7 +85,7 @@ std::optional<port::Problem> blocked_by_recovery(const health::Roster& roster, I
   if (down.empty() || ring.stage() != ring::Stage::read_old) return std::nullopt;
   return port::Problem{
       fmt::format("the change of the ring waits for a recovery, which needs {}", names_of(roster.membership, down)),
-      "start kvnode there again. If it is lost for good, run 'kvcli cluster abort', and then remove it"};
+      start_advice(roster, down) + ". If it is lost for good, run 'kvcli cluster abort', and then remove it"};
 }
 
 /// Names the reachable members without which the next change would cost a partition its quorum.
@@ -108,7 +109,8 @@ void add_stall(const health::Roster& roster, const RingChanges& changes, Instant
     if (!gone.empty())
       status.problems.push_back(
           {fmt::format("the next change of the ring cannot begin: it waits for {}", names_of(roster.membership, gone)),
-           "start kvnode there again; if it is lost for good, 'kvcli cluster remove' it, and the change can begin"});
+           start_advice(roster, gone) +
+               "; if it is lost for good, 'kvcli cluster remove' it, and the change can begin"});
     return;
   }
   if (now < changes.conductor().since() + stalled_after) return;
@@ -147,9 +149,9 @@ std::string why_not_begun(const health::Roster& roster, const RingChanges& chang
     return "the ring cannot be changed just now; 'kvcli cluster status' shows what is under way. Retry when that is "
            "over, or use --wait";
   return fmt::format(
-      "this change of the ring must wait until {} can be reached again: start it, or if it is lost for good, 'kvcli "
+      "this change of the ring must wait until {} can be reached again: {}, or if it is lost for good, 'kvcli "
       "cluster remove' it first",
-      names_of(roster.membership, gone));
+      names_of(roster.membership, gone), start_advice(roster, gone));
 }
 
 void add_change(const health::Roster& roster, const RingChanges& changes, Instant now, port::StatusReply& status) {

@@ -9,6 +9,7 @@
 #include "health/judge/can_stop.hpp"
 #include "health/judge/settings.hpp"
 #include "health/observe/disk_watch.hpp"
+#include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
 #include "ring/lineage.hpp"
 
@@ -59,9 +60,8 @@ Result<> ChangeCheck::check_sources() const {
   if (gone + incomplete == 0) return {};
   return fail(ErrorCode::unavailable,
               fmt::format("{} partitions have a majority of their replicas on {}, so nobody can copy all their writes: "
-                          "start kvnode there again. If the disks are lost for good, see 'kvcli cluster remove NODE... "
-                          "--force --dry-run'",
-                          gone + incomplete, names_of(roster_->membership, down)));
+                          "{}. If the disks are lost for good, see 'kvcli cluster remove NODE... --force --dry-run'",
+                          gone + incomplete, names_of(roster_->membership, down), start_advice(*roster_, down)));
 }
 
 Result<> ChangeCheck::check_other_changes() const {

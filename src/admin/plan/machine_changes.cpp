@@ -34,9 +34,9 @@ Result<std::vector<NodeId>> nodes_to_go(const health::Roster& roster, const heal
   if (!is_removal) {
     if (down.empty()) return running;
     return fail(ErrorCode::unavailable,
-                fmt::format("machine '{}' cannot hand over its data without {}: start kvnode there again, or first use "
+                fmt::format("machine '{}' cannot hand over its data without {}: {}, or first use "
                             "'kvcli cluster remove' for nodes that are lost for good",
-                            machine.name, names_of(roster.membership, down)));
+                            machine.name, names_of(roster.membership, down), start_advice(roster, down)));
   }
   const std::string advice = fmt::format("use 'kvcli cluster leave {}{}'", machine_prefix, machine.name);
   if (down.empty())

@@ -7,6 +7,20 @@
 #include "base/node_name.hpp"
 
 namespace starling::health {
+namespace {
+
+/// Returns NAME for NAME and NAME.N, the names of the nodes of one launcher.
+std::string_view first_node_name(std::string_view name) {
+  const std::size_t dot = name.find_last_not_of("0123456789");
+  return dot != name.npos && name[dot] == '.' ? name.substr(0, dot) : name;
+}
+
+bool share_launcher(const wire::MemberUpdate& a, const wire::MemberUpdate& b) {
+  return !a.machine.empty() && a.machine == b.machine && a.name != b.name &&
+         first_node_name(a.name) == first_node_name(b.name);
+}
+
+}  // namespace
 
 Machines::Machines(const Roster& roster, Instant now) {
   const auto joiners = roster.waiting(now);
@@ -47,10 +61,10 @@ std::optional<Machine> Machines::find(const port::NodeName& name) const {
     return named == known_.end() ? std::string() : named->name;
   };
   const std::string node_name = meant.empty() ? word : name_of(meant.front());
-  if (std::ranges::all_of(machine.nodes, [&](NodeId node) { return name_of(node) == node_name; })) return std::nullopt;
-  // A host name that fits only one node means that node, unless the others were started with it by node.count.
   const auto has_its_name = [&](NodeId node) { return name_of(node) == node_name; };
-  const auto is_sibling = [&](NodeId node) { return has_its_name(node) || name_of(node).starts_with(node_name + '.'); };
+  if (std::ranges::all_of(machine.nodes, has_its_name)) return std::nullopt;
+  // A host name that fits only one node means that node, unless the others were started with it by node.count.
+  const auto is_sibling = [&](NodeId node) { return first_node_name(name_of(node)) == node_name; };
   machine.is_node_name = !meant.empty() && std::ranges::all_of(meant, has_its_name) &&
                          !(is_default_name_on(node_name, word) && std::ranges::all_of(machine.nodes, is_sibling));
   return machine;
@@ -69,6 +83,19 @@ std::vector<NodeId> Machines::find_wanted(const port::NodeName& name, const std:
 Error unknown_machine(const Machine& machine) {
   return {ErrorCode::not_found,
           fmt::format("no node has node.machine = \"{}\"; 'kvcli ring' lists the machines", machine.name)};
+}
+
+std::string start_advice(const std::vector<wire::MemberUpdate>& members, const port::Peers& peers,
+                         const std::set<NodeId>& down) {
+  const auto has_launcher = [&](NodeId node) {
+    const auto member = std::ranges::find(members, node, &wire::MemberUpdate::node);
+    return member != members.end() && std::ranges::any_of(members, [&](const wire::MemberUpdate& other) {
+             return share_launcher(*member, other) && peers.reachable(other.node) && !peers.suspected(other.node);
+           });
+  };
+  return std::ranges::all_of(down, has_launcher)
+             ? "watch the log there while kvnode, which still runs, restarts its nodes"
+             : "start kvnode there again";
 }
 
 }  // namespace starling::health

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,5 +39,13 @@ class Machines {
 };
 
 Error unknown_machine(const Machine& machine);
+
+/// Returns how to bring back the nodes that are `down`. A launcher restarts its nodes by itself, and is known to run
+/// while another of them answers.
+std::string start_advice(const std::vector<wire::MemberUpdate>& members, const port::Peers& peers,
+                         const std::set<NodeId>& down);
+std::string start_advice(const Roster& roster, const auto& down) {
+  return start_advice(roster.membership.members(), roster.membership, {down.begin(), down.end()});
+}
 
 }  // namespace starling::health

@@ -18,7 +18,7 @@ std::string time_in_words(std::uint64_t ms) { return in_words(std::chrono::secon
 
 }  // namespace
 
-void add_load(port::StatusReply& status) {
+void add_load(const ring::Ring* ring, port::StatusReply& status) {
   std::map<NodeId, wire::Backlog> lags;
   const auto name_of = [](const port::MemberInfo& member) {
     return member.self ? "this node" : membership::title(member.update);
@@ -35,6 +35,8 @@ void add_load(port::StatusReply& status) {
                                              time_in_words(usage.transfer_stalled_ms)),
                                  "check that node's log, its disk and its links to the other members"});
     for (const wire::Backlog& backlog : usage.backlogs) {
+      const ring::Member* target = ring ? ring->find(backlog.member) : nullptr;
+      if (target == nullptr || target->standing == ring::Standing::leaving) continue;  // the new owners get its hints
       wire::Backlog& lag = lags[backlog.member];
       lag.hints += backlog.hints;
       lag.age_ms = std::max(lag.age_ms, backlog.age_ms);

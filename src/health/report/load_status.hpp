@@ -5,6 +5,6 @@
 namespace starling::health {
 
 /// Adds the members that refuse requests, lag behind, or receive nothing in a transfer. Reads `status.members`.
-void add_load(port::StatusReply& status);
+void add_load(const ring::Ring* ring, port::StatusReply& status);
 
 }  // namespace starling::health

@@ -7,6 +7,7 @@
 
 #include "base/node_name.hpp"
 #include "base/printable.hpp"
+#include "health/observe/machines.hpp"
 #include "health/report/collections.hpp"
 #include "health/report/load_status.hpp"
 #include "health/report/repair_words.hpp"
@@ -21,6 +22,13 @@ namespace {
 std::string name_in_commands(const wire::MemberUpdate& member, const std::vector<port::MemberInfo>& all) {
   const auto has_name = [&](const port::MemberInfo& other) { return other.update.name == member.name; };
   return member.name.empty() || std::ranges::count_if(all, has_name) > 1 ? to_string(member.node) : member.name;
+}
+
+std::string how_to_start(const std::set<NodeId>& down, const std::vector<port::MemberInfo>& all,
+                         const port::Peers& peers) {
+  std::vector<wire::MemberUpdate> members;
+  for (const port::MemberInfo& member : all) members.push_back(member.update);
+  return start_advice(members, peers, down);
 }
 
 std::optional<port::Problem> problem_of(const port::MemberInfo& member, const StatusSource& source) {
@@ -42,27 +50,28 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
                          fmt::format("if the old directory is lost: 'kvcli cluster remove {}'. Otherwise start kvnode "
                                      "with it again, at a free address",
                                      name_in_commands(update, source.members))};
+  const auto start = [&] { return how_to_start({update.node}, source.members, source.peers); };
   switch (update.state) {
     case wire::MemberState::suspect:
       return port::Problem{membership::title(update) + " does not answer probes",
                            "wait a few seconds: it is being probed through other nodes"};
     case wire::MemberState::left:
-      return port::Problem{membership::title(update) + " was stopped",
-                           "start kvnode there again; nothing else has to be done"};
+      return port::Problem{membership::title(update) + " was stopped", start() + "; nothing else has to be done"};
     case wire::MemberState::dead:
       if (update.generation == Generation{})
         return port::Problem{membership::title(update) + " has not been heard of since this node started",
-                             "start kvnode there; if it moved, give it this node's peer address as a seed"};
+                             start() + "; if it moved, give it this node's peer address as a seed"};
       return port::Problem{membership::title(update) + " is down",
-                           fmt::format("start kvnode there again; it rejoins automatically. Check its log if it stops "
-                                       "again. If it is lost for good: 'kvcli cluster remove {}'",
-                                       name_in_commands(update, source.members))};
+                           fmt::format("{}; it rejoins automatically. Check its log if it stops again. If it is lost "
+                                       "for good: 'kvcli cluster remove {}'",
+                                       start(), name_in_commands(update, source.members))};
     case wire::MemberState::alive: break;
   }
   if (!source.peers.reachable(update.node))
     return port::Problem{membership::title(update) + " was alive a moment ago, but this node has no connection to it",
-                         "start kvnode there if it has just stopped. Otherwise check the network and firewalls between "
-                         "the two nodes' peer addresses, TCP as well as UDP"};
+                         fmt::format("if it has just stopped, {}. Otherwise check the network and firewalls between "
+                                     "the two nodes' peer addresses, TCP as well as UDP",
+                                     start())};
   const auto lacking = source.impairments.recovering.find(update.node);
   if (lacking == source.impairments.recovering.end()) return std::nullopt;
   return recovering_problem(lacking->second.size(), membership::title(update));
@@ -131,8 +140,9 @@ std::optional<port::Problem> minority_problem(const ring::Ring& ring, const std:
   const std::string reached = fmt::format("this node reaches {} of {} members, itself included", there, voters.size());
   const auto was_stopped = [](const auto* member) { return member->update.state == wire::MemberState::left; };
   if (std::ranges::all_of(away, was_stopped))
-    return port::Problem{reached + ": the others were stopped, and without a majority the ring cannot change",
-                         "start kvnode there again; nothing else has to be done"};
+    return port::Problem{
+        reached + ": the others were stopped, and without a majority the ring cannot change",
+        how_to_start(unreachable_members(ring, peers), members, peers) + "; nothing else has to be done"};
   const auto with_address = std::ranges::find_if(away, [](const auto* member) { return bool(member->update.client); });
   return port::Problem{
       reached + ": most likely the network to the others is cut. Without a majority the ring cannot change",
@@ -251,7 +261,7 @@ port::StatusReply make_status(StatusSource source) {
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }
   status.members = std::move(source.members);
-  add_load(status);
+  add_load(source.ring, status);
   return status;
 }
 
