@@ -49,6 +49,16 @@ void assign_slices(const ring::Ring& ring, const Intent& intent, std::vector<rin
   ring::number_slices(members, ring.parts().present);
 }
 
+std::set<NodeId> deferred_receivers(const ring::Ring& last, const std::set<NodeId>& away) {
+  if (std::ranges::none_of(away, [&](NodeId node) { return last.find(node) != nullptr; })) return {};
+  const ring::Ring goal = series_from(last, {}).back();
+  std::set<NodeId> receivers;
+  for (const NodeId node : away)
+    for (const PartitionId partition : goal.partitions_of(node))
+      if (!last.owns(node, partition)) receivers.insert(node);
+  return receivers;
+}
+
 }  // namespace
 
 Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const Intent& intent) {
@@ -147,7 +157,8 @@ Forecast forecast(const ring::Ring& settled, ring::Ring begun, const std::set<No
   return {.begun = begun,
           .last = series.back(),
           .further_changes = static_cast<std::uint32_t>(series.size() - 1),
-          .moves_least = ring::moves_least(settled, members, begun.replicas())};
+          .moves_least = ring::moves_least(settled, members, begun.replicas()),
+          .deferred = deferred_receivers(series.back(), away)};
 }
 
 }  // namespace starling::topology

@@ -52,6 +52,7 @@ struct Forecast {
   ring::Ring last;  ///< settled, after the changes that follow by themselves
   std::uint32_t further_changes{};
   std::size_t moves_least{};
+  std::set<NodeId> deferred{};  ///< members that are away, and get further partitions after `last` when they return
 };
 Forecast forecast(const ring::Ring& settled, ring::Ring begun, const std::set<NodeId>& away);
 

@@ -244,8 +244,9 @@ bool ChangeRequests::attend(const Asked& asked, const port::View& view, port::Ou
   } else if (auto hold = hold_on(roster_, asked.request, **intent, view.now)) {
     refuse(asked.client, {ErrorCode::invalid, *std::move(hold)}, out);
   } else {
-    auto& warnings = warnings_[asked.client] = warnings_on(roster_, asked.request.kind, **intent);
+    auto warnings = warnings_on(roster_, asked.request.kind, **intent);
     warnings.insert(warnings.end(), asked.warnings.begin(), asked.warnings.end());
+    ordered_[asked.client] = {std::move(warnings), roster_.waiting(view.now)};
     changes_.conductor().change(asked.client, **intent, asked.deadline, changes_.situation(view), out,
                                 is_checked ? check_of(**intent) : topology::OrderCheck(), asked.request.requester);
   }
@@ -299,7 +300,8 @@ void ChangeRequests::after_step(const port::View& view, port::Outbox& out) {
   for (topology::ChangeOutcome& outcome : changes_.conductor().take_outcomes()) {
     if (reconciler_.on_outcome(outcome, view, out)) continue;
     auto& [client, result] = outcome;
-    auto warnings = warnings_.extract(client);
+    const Ordered ordered = std::move(ordered_[client]);
+    ordered_.erase(client);
     if (!result) {
       if (result.error().code == ErrorCode::not_ready)
         result.error().message = why_not_begun(roster_, changes_, view.now);
@@ -311,8 +313,9 @@ void ChangeRequests::after_step(const port::View& view, port::Outbox& out) {
         result->before.settled()
             ? topology::forecast(result->before, result->ring, topology::away(view))
             : topology::Forecast{.begun = result->ring, .last = result->ring, .further_changes = 0, .moves_least = 0};
-    auto reply = change_reply(result->before, forecast, nameable(roster_, result->before, view.now), partition_bytes_);
-    if (!warnings.empty()) prepend_warnings(reply, warnings.mapped());
+    const auto known = membership::everybody(roster_.membership.members(), ordered.joiners);
+    auto reply = change_reply(result->before, forecast, known, partition_bytes_);
+    prepend_warnings(reply, ordered.warnings);
     out.answer(client, std::move(reply));
   }
 }

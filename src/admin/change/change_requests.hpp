@@ -48,6 +48,11 @@ class ChangeRequests {
     Instant received{};
     std::vector<std::string> warnings{};  ///< about the machines that it names
   };
+  /// The parts of a reply that are known only before its change begins.
+  struct Ordered {
+    std::vector<std::string> warnings;
+    std::vector<wire::JoinAsk> joiners;  ///< they stop asking before gossip has their names
+  };
 
   void begin(Asked asked, const port::View& view, port::Outbox& out);
   void force(const Asked& asked, const port::View& view, port::Outbox& out) const;
@@ -70,7 +75,7 @@ class ChangeRequests {
   std::map<port::Ticket, Asked> measured_;        ///< requests that wait for storage to say how much there is
   std::optional<std::uint64_t> partition_bytes_;  ///< when it was asked last
   std::uint64_t partition_keys_{};
-  std::map<port::ClientToken, std::vector<std::string>> warnings_;  ///< that come with the answer
+  std::map<port::ClientToken, Ordered> ordered_;
   std::vector<Asked> invited_;  ///< requests that wait for a node to answer its invitation
   port::Ticket timer_;
   topology::ChangeTickets tickets_{topology::ChangeTickets::Owner::requests};

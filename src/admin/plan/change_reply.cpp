@@ -1,5 +1,7 @@
 #include "admin/plan/change_reply.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -64,6 +66,18 @@ std::uint32_t zones_of(const ring::Ring& ring) {
   return static_cast<std::uint32_t>(ring::zones_spanned(ring.parts().present, ring.members()));
 }
 
+/// The moves and loads reckon without members that are down, but the lower bound and the warnings reckon with them.
+void explain_deferred(const std::set<NodeId>& deferred, const topology::NameOf& name_of, port::ChangeReply& reply) {
+  reply.moves_least = std::min(reply.moves_least, reply.moving);
+  for (std::string& warning : reply.warnings) warning.insert(0, "after that return, ");
+  std::vector<std::string> names;
+  for (const NodeId node : deferred) names.push_back(name_of(node));
+  reply.warnings.insert(reply.warnings.begin(),
+                        fmt::format("these figures hold until the return of {}: a member that is down gets its share "
+                                    "only then, which moves more partitions",
+                                    membership::listed(std::move(names))));
+}
+
 }  // namespace
 
 port::ChangeReply change_reply(const ring::Ring& before, const topology::Forecast& forecast,
@@ -87,6 +101,7 @@ port::ChangeReply change_reply(const ring::Ring& before, const topology::Forecas
     return named == known.end() || named->name.empty() ? to_string(node) : named->name;
   };
   reply.warnings = topology::imbalance_of(forecast.last, name).messages();
+  if (!forecast.deferred.empty()) explain_deferred(forecast.deferred, name, reply);
   return reply;
 }
 
