@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_files.hpp"
 #include "membership/precedence.hpp"
 
 namespace starling::membership {
@@ -126,10 +127,10 @@ void View::hear_of_ourselves(const MemberUpdate& said, port::Outbox& out) {
 void View::stop_as_copy(const MemberUpdate& said, port::Outbox& out) {
   if (is_copy_) return;
   is_copy_ = true;
-  const auto words = fmt::format(
-      "node {} also runs at {}: its data directory was copied. Keep one running, and give the other an empty directory "
-      "to make it a new node. If you restored this node from a backup, start it again.",
-      to_string(self_.id()), to_string(said.peer));
+  const auto words = with_node_files(fmt::format(
+      "node {} also runs at {}: its data directory was copied. Keep one running, and delete the other's files "
+      "to make it a new node. If you restored this node from a backup, start it again",
+      to_string(self_.id()), to_string(said.peer)));
   out.notice(NoticeKind::identity_copied, Severity::error, {}, words);
   out.add(port::Halt{.failed = true, .why = words});
 }

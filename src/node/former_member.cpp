@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/node_files.hpp"
 #include "node/rooms.hpp"
 
 namespace starling::node {
@@ -49,8 +50,8 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
   if (was_member_ || cluster.fenced || cluster.config.surplus) {
     if (rooms.life == Rooms::Life::stopping || !has_handed_over(cluster, now, out)) return;
     out.notice(port::NoticeKind::leaving, port::Severity::info, {},
-               cluster.fenced ? "was removed by force, and has handed over its data: it can only come back as a new "
-                                "node, with an empty data directory"
+               cluster.fenced ? with_node_files("was removed by force, and has handed over its data: it can only come "
+                                                "back as a new node, without its files")
                               : "is no longer a member, and has handed over its data");
     return rooms.stop(now, out);
   }
@@ -64,8 +65,9 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
 
 std::string FormerMember::waits_for(const Cluster& cluster) const {
   if (cluster.fenced)
-    return "it is no longer a member: it was removed by force, and stops after handing over its data. Empty its data "
-           "directory then, and it can join as a new node";
+    return with_node_files(
+        "it is no longer a member: it was removed by force, and stops after handing over its data. Delete its files "
+        "then, and it can join as a new node");
   if (cluster.transfer.leftovers().kept() > 0 || !cluster.transfer.leftovers().known())
     return "it is no longer a member, and is handing over its data; then it can join again";
   return "it is no longer a member: run 'kvcli cluster join' on a member to add it again";

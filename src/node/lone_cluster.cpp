@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_files.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::node {
@@ -36,8 +37,8 @@ std::optional<port::Problem> still_alone_problem(const Records& records, const r
   return port::Problem{
       "this node stays a single-node cluster although cluster.seeds names others: it already stores data, or is one of "
       "the seeds",
-      "to join them: 'kvcli export FILE' if you need its data, stop it, empty its data directory, start it, and 'kvcli "
-      "import FILE'. To keep it alone, remove cluster.seeds"};
+      with_node_files("to join them: 'kvcli export FILE' if you need its data, stop it, delete its files, start it, "
+                      "and 'kvcli import FILE'. To keep it alone, remove cluster.seeds")};
 }
 
 std::optional<std::string> seedless_warning(const ring::Ring& ring, const Config& config) {
@@ -54,10 +55,11 @@ std::optional<port::Problem> emptied_member_problem(const membership::Membership
     return std::nullopt;
   return port::Problem{
       "this node is a cluster of its own, but another cluster expects a member at its address",
-      fmt::format(
+      with_node_files(fmt::format(
           "if that member has lost its data directory: stop this node, set cluster.seeds to {}, and start it "
-          "empty. 'kvcli export FILE' first saves what was written here. Otherwise give it another peer address",
-          to_string(membership.strangers().recent_caller(now).value()))};
+          "without the files of this cluster's nodes. 'kvcli export FILE' first saves what was written here. Otherwise "
+          "give it another peer address",
+          to_string(membership.strangers().recent_caller(now).value())))};
 }
 
 std::optional<port::Problem> foreign_node_problem(const membership::Membership& membership, Instant now) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/node_files.hpp"
 #include "ring/ring.hpp"
 #include "storage/boot_record.hpp"
 #include "topology/cluster_record.hpp"
@@ -15,9 +16,9 @@ namespace starling::node {
 inline constexpr const char* fence_record_name = "fenced";
 
 /// The remedy for a data directory that cannot be used.
-inline constexpr const char* start_over_advice =
-    "To give this directory up, run 'kvcli cluster remove NAME' for this node at another member, move the directory "
-    "aside, and start the node: it joins as a new member. Without other members, use 'kvcli restore' after that start";
+inline const std::string start_over_advice = with_node_files(
+    "To give this data up, run 'kvcli cluster remove NAME' for this node at another member, move the node's files "
+    "aside, and start the node: it joins as a new member. Without other members, use 'kvcli restore' after that start");
 
 /// What a data directory remembers of the cluster. Both are there or neither is.
 struct MemoryOfCluster {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/node_files.hpp"
 #include "node/lone_cluster.hpp"
 #include "node/rooms.hpp"
 
@@ -119,12 +120,12 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
   if (!seeds.empty()) rooms.membership.on_seeds(seeds, now, out);
   if (memory.ring) {
     if (auto resumed = rooms.votes.resume(memory.vote, memory.incarnation); !resumed)
-      return rooms.halt("the vote on the next ring in the data directory cannot be read: empty the directory", out);
+      return rooms.halt(with_node_files("the vote on the next ring cannot be read: delete this node's files"), out);
     rooms.boot_id_check.start(*memory.ring, known_members(rooms.boot, *memory.cluster), seeds, now, out);
   } else if (!memory.pending_founding.empty()) {
     // The vote is binding, so an unreadable one must stop the node.
     if (auto resumed = rooms.founding.resume(memory.pending_founding, now, out); !resumed)
-      return rooms.halt("the pending founding in the data directory cannot be read: empty the directory", out);
+      return rooms.halt(with_node_files("the pending founding cannot be read: delete this node's files"), out);
     if (!founds_alone(rooms.config)) find_cluster(rooms, now, out);  // the founding may have failed
   } else if (founds_alone(rooms.config)) {
     rooms.founding.found_alone(now, out);

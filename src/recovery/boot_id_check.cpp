@@ -7,6 +7,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
+#include "base/node_files.hpp"
 #include "base/planted.hpp"
 
 namespace starling::recovery {
@@ -159,11 +160,10 @@ void BootIdCheck::conclude(Instant now) {
 }
 
 std::string BootIdCheck::clone_message() const {
-  return fmt::format(
+  return with_node_files(fmt::format(
       "node {} runs at {}: this data directory is a copy of that node's, which keeps running. To clone the cluster, "
-      "start copies of all its nodes with the same new name in cluster.fork. To add a member, start with an empty "
-      "directory.",
-      to_string(self_), to_string(latest_.peer));
+      "start copies of all its nodes with the same new name in cluster.fork. To add a member, delete the copy's files",
+      to_string(self_), to_string(latest_.peer)));
 }
 
 wire::BootIdQuery answer_to(const wire::BootIdQuery& call, NodeId speaker, const wire::MemberUpdate* known) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/node_files.hpp"
 #include "ring/plan.hpp"
 #include "ring/skew.hpp"
 #include "ring/slices.hpp"
@@ -44,7 +45,7 @@ void Founder::on_probe_reply(NodeId from, const wire::FoundingProbeReply& reply,
   if (reply.cluster)
     return give_up({ErrorCode::wrong_cluster,
                     fmt::format("{} already belongs to cluster {} and cannot be a founding member of cluster {}: leave "
-                                "it out, or found only with nodes whose data directories are empty",
+                                "it out, or found only with nodes that are in no cluster",
                                 title(reply, peer->asked), to_string(reply.cluster), to_string(cluster_.cluster))},
                    out);
   if (reply.installation != config_.installation)
@@ -84,9 +85,10 @@ bool Founder::merge_duplicates(port::Outbox& out) {
     const Address known = ourselves ? config_.peer : same != distinct.end() ? same->probed->peer : peer.probed->peer;
     if (known != peer.probed->peer) {
       give_up({ErrorCode::invalid,
-               fmt::format("{} and {} say they are the same node {}: one data directory is a copy of the other; "
-                           "empty it and start that node again",
-                           to_string(known), to_string(peer.probed->peer), to_string(peer.probed->node))},
+               with_node_files(fmt::format(
+                   "{} and {} say they are the same node {}: one data directory is a copy of the other; "
+                   "delete the copy's files and start that node again",
+                   to_string(known), to_string(peer.probed->peer), to_string(peer.probed->node)))},
               out);
       return false;
     }
@@ -127,10 +129,10 @@ std::vector<std::string> Founder::warnings() const {
   auto warnings = imbalance_of(*ring_, name_of).messages();
   const std::uint32_t suitable = ring::partitions_for(expected_nodes_, config_.replicas);
   if (expected_nodes_ != 0 && ring_->partitions() < suitable)
-    warnings.push_back(fmt::format(
+    warnings.push_back(with_node_files(fmt::format(
         "cluster.partitions = {} overrides the {} partitions that suit {} expected nodes; to get those, remove the "
-        "setting and create the cluster again with empty data directories",
-        ring_->partitions(), suitable, expected_nodes_));
+        "setting, delete the members' files and create the cluster again",
+        ring_->partitions(), suitable, expected_nodes_)));
   return warnings;
 }
 

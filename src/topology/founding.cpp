@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_files.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::topology {
@@ -99,10 +100,10 @@ std::optional<Error> Founding::refusal_of_init() const {
 
 std::string Founding::waiting_for() const {
   if (const auto* pending = participant_.pending())
-    return fmt::format(
+    return with_node_files(fmt::format(
         "this node waits for node {} to decide on the founding of cluster {}: start that node; if it is "
-        "lost for good, empty this node's data directory",
-        to_string(pending->founder), to_string(participant_.cluster()));
+        "lost for good, delete this node's files",
+        to_string(pending->founder), to_string(participant_.cluster())));
   if (founder_ && founder_->undecided()) return "this node is founding a cluster";
   if (joiner_.welcomed()) return "this node is about to join cluster " + to_string(joiner_.welcomed()->cluster());
   if (seed_poll_ && !joiner_.knows_cluster() && !cofounders_.empty())

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/node_files.hpp"
 #include "ring/lineage.hpp"
 #include "topology/cluster_record.hpp"
 
@@ -77,8 +78,8 @@ void RingBook::be_estranged(NodeId from, port::Outbox& out) {
   if (!estranged_.insert(from).second) return;
   out.send(from, wire::RingIs{encode(*ring_)});
   out.notice(port::NoticeKind::lineage_refused, port::Severity::error, from,
-             "uses a ring from a separate forced removal. The two clusters cannot merge: empty the directories of the "
-             "nodes on one side, and let them join the other");
+             with_node_files("uses a ring from a separate forced removal. The two clusters cannot merge: delete the "
+                             "files of the nodes on one side, and let them join the other"));
 }
 
 bool RingBook::is_news(const ring::Ring& ring) const {

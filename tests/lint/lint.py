@@ -10,6 +10,7 @@ Includes have no cycle, and match the architecture page (includes.py).
 Links and mentions of pages lead somewhere, and the manual's index is complete (links.py).
 Files that may be compiled together agree on their names (together.py).
 No MessagePack map has a size that is counted by hand.
+No message advises to empty a data directory (advice.py).
 System tests have no bare sleep (sleeps.py).
 The Python packages have no import cycle, and only lab starts nodes (packages.py).
 """
@@ -18,6 +19,7 @@ import re
 import sys
 from pathlib import Path
 
+from advice import unsafe_advice
 from includes import INCLUDE_EXAMPLES, PAGE, check_includes, including, misjudged_include_examples
 from links import LINK_EXAMPLES, check_links, misjudged_link_examples, read_tree
 from packages import PACKAGE_EXAMPLES, check_packages
@@ -160,6 +162,8 @@ def check_file(path: str, text: str):
         for match in COUNTED_MAP.finditer(code) if path != PACKS_LUA_TABLES else ():
             found.append((code.count("\n", 0, match.start()) + 1,
                           "a map's size is counted by hand: give it a list in protocol/results, or a wire::MapHeader"))
+        for number in unsafe_advice(code):
+            found.append((number, "a data directory may contain other nodes' data: use with_node_files()"))
         if len(lines) > FILE_LINES_MAX:
             found.append((1, f"{len(lines)} lines: split it by idea"))
         for number, length in long_functions(lines):
@@ -203,6 +207,7 @@ PLANTED = [
     ("src/coordinator/x.cpp", "#include <mutex>\n", "threads"),
     ("src/coordinator/x.cpp", "std::unordered_map<int, int> open_;\nfor (auto& [a, b] : open_) f(a);\n", "unordered"),
     ("src/causal/x.cpp", "std::shared_ptr<int> p;\n", "shared ownership"),
+    ("src/node/x.cpp", 'halt("Empty its data "\n     "directory");\n', "with_node_files"),
     ("tools/x.cpp", "int a;  // TODO\n", "note to self"),
     ("src/runtime/x.hpp", "int a;\n", "#pragma once"),
     ("src/runtime/x.cpp", "void f() {\n" + "  g();\n" * 90 + "}\n", "fit a screen"),

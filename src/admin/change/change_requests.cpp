@@ -85,7 +85,7 @@ Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, 
     else
       return fail(
           ErrorCode::not_found,
-          fmt::format("no node that is called '{}' asks to join: start it with an empty data directory and one of "
+          fmt::format("no node that is called '{}' asks to join: start it as a new node, with one of "
                       "the members as a seed, or name it by the host:port of its peer address",
                       name.words));
   }

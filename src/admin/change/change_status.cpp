@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/node_files.hpp"
 #include "health/judge/can_stop.hpp"
 #include "health/observe/machines.hpp"
 #include "membership/node_names.hpp"
@@ -131,7 +132,8 @@ void add_estranged(const health::Roster& roster, port::StatusReply& status) {
   if (const auto& estranged = roster.book.estranged(); !estranged.empty())
     status.problems.push_back(
         {fmt::format("{} uses a ring from a separate forced removal", names_of(roster.membership, estranged)),
-         "the two clusters cannot merge: empty the directories of the nodes on one side, and let them join the other"});
+         with_node_files("the two clusters cannot merge: delete the files of the nodes on one side, and let them "
+                         "join the other")});
 }
 
 }  // namespace

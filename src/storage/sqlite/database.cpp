@@ -126,8 +126,8 @@ Result<bool> Database::check_format() {
                             path_.native(), *format, format_version));
   if (*format < oldest_format)
     return fail(ErrorCode::unsupported,
-                fmt::format("{} has format {}, of a development version before format {}: move the data directory "
-                            "away and let the node join as a new one",
+                fmt::format("{} has format {}, of a development version before format {}: move the files "
+                            "starling.* there away, and let the node join as a new one",
                             path_.native(), *format, oldest_format));
   return *format == format_version;
 }
