@@ -227,6 +227,8 @@ class Engine {
   virtual Result<> check_files() { return {}; }
   virtual EngineStats stats() const = 0;
   virtual IndexUsage index_usage() const { return {}; }
+  /// Changes IndexUsage::capacity, if the engine has an index.
+  virtual void set_index_capacity(std::uint64_t /*entries*/) {}
 };
 
 }  // namespace starling::storage

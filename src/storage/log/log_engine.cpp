@@ -377,6 +377,10 @@ IndexUsage LogEngine::index_usage() const {
           .capacity = state_->options.memory_bytes / slot_memory_bytes};
 }
 
+void LogEngine::set_index_capacity(std::uint64_t entries) {
+  state_->options.memory_bytes = entries * slot_memory_bytes;
+}
+
 EngineStats LogEngine::stats() const {
   return {.file_bytes = state_->store->log().bytes(),
           .stored_bytes = state_->store->live_bytes(),

@@ -75,6 +75,7 @@ class LogEngine final : public Engine {
   Result<> check_files() override;
   EngineStats stats() const override;
   IndexUsage index_usage() const override;
+  void set_index_capacity(std::uint64_t entries) override;
 
  private:
   struct State;
