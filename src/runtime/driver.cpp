@@ -99,18 +99,24 @@ Result<> Driver::listen(const Address& peers, const Address& clients) {
   return clients_.listen(clients, "clients", [this] { return std::make_unique<gateway::Session>(gateway_); });
 }
 
-Result<> Driver::listen_http(const Address& at, const gateway::http::Settings& settings, PortUse use) {
-  const auto greet = [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); };
-  return clients_.listen(at, "HTTP", greet, true, use);
+Clients::Greet Driver::greeter(const gateway::http::Settings& settings) {
+  return [this, settings] { return std::make_unique<gateway::http::Session>(gateway_, settings); };
 }
 
-Result<> Driver::listen_redis(const Address& at, gateway::redis::Settings settings, PortUse use) {
-  if (!at) return {};
+Clients::Greet Driver::greeter(gateway::redis::Settings settings) {
   redis_.settings = settings;
   redis_.check_quorums = [this] { return node_.check_quorums(); };
   redis_.log_warning = [this](const std::string& warning) { log_.warning(warning); };
-  const auto greet = [this] { return gateway::redis::make_session(redis_, {.in_flight_pause = 128}); };
-  auto listening = clients_.listen(at, "Redis clients", greet, true, use);
+  return [this] { return gateway::redis::make_session(redis_, {.in_flight_pause = 128}); };
+}
+
+Result<> Driver::listen_http(const Address& at, const gateway::http::Settings& settings) {
+  return clients_.listen(at, "HTTP", greeter(settings));
+}
+
+Result<> Driver::listen_redis(const Address& at, gateway::redis::Settings settings) {
+  if (!at) return {};
+  auto listening = clients_.listen(at, "Redis clients", greeter(settings));
   if (listening) log_.info(fmt::format("serves Redis clients on {}", to_string(at)));
   return listening;
 }

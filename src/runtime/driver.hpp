@@ -37,10 +37,11 @@ class Driver final : public EventSink {
          Random random, std::filesystem::path data_dir, std::optional<std::uint32_t> nodes_per_machine);
 
   Result<> listen(const Address& peers, const Address& clients);
-  Result<> listen_http(const Address& at, const gateway::http::Settings& settings, PortUse use);
-  Result<> listen_redis(const Address& at, gateway::redis::Settings settings, PortUse use);
-  bool listens(const Address& at) const { return clients_.listens(at); }
-  void stop_listening(const Address& at) { clients_.stop_listening(at); }
+  Result<> listen_http(const Address& at, const gateway::http::Settings& settings);
+  Result<> listen_redis(const Address& at, gateway::redis::Settings settings);
+  /// Return the callbacks for listeners of the caller's.
+  Listener::OnReady acceptor(const gateway::http::Settings& settings) { return clients_.acceptor(greeter(settings)); }
+  Listener::OnReady acceptor(gateway::redis::Settings settings) { return clients_.acceptor(greeter(settings)); }
   /// Makes the status of every member show this about the node.
   void set_warning(std::string warning) { warning_ = std::move(warning); }
   /// Opens or closes the text port, as the security settings now demand.
@@ -66,6 +67,8 @@ class Driver final : public EventSink {
   const std::optional<port::Halt>& halted() const { return halted_; }
 
  private:
+  Clients::Greet greeter(const gateway::http::Settings& settings);
+  Clients::Greet greeter(gateway::redis::Settings settings);
   void end_turn();
   void step_all();
   void tick();

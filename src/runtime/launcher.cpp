@@ -13,7 +13,8 @@
 #include <vector>
 
 #include "runtime/disk/node_directories.hpp"
-#include "runtime/net/port_claim.hpp"
+#include "runtime/disk/storage_location.hpp"
+#include "runtime/net/shared_port.hpp"
 #include "runtime/net/wait_for_addresses.hpp"
 #include "runtime/process/hang_up.hpp"
 #include "runtime/process/memory_limit.hpp"
@@ -38,10 +39,17 @@ std::string describe_exit(int status) {
 /// Has neither threads nor an event loop, so that a forked child can run a node directly.
 class Launcher {
  public:
-  Launcher(const Settings& settings, const Layout& layout, const ReadSettings& again, std::uint16_t http_port, Log& log)
-      : settings_(settings), layout_(layout), again_(again), http_port_(http_port), log_(log) {
+  Launcher(const Settings& settings, const Layout& layout, const ReadSettings& again, SharedPort http, SharedPort redis,
+           Log& log)
+      : settings_(settings),
+        layout_(layout),
+        again_(again),
+        http_(std::move(http)),
+        redis_(std::move(redis)),
+        log_(log) {
     for (const std::uint32_t number : layout.numbers) {
-      children_.push_back({.number = number, .name = node_settings(settings, number).node.name});
+      const auto node = node_settings(settings, number).node;
+      children_.push_back({.number = number, .name = node.name, .is_new = !has_engine_files(node.data_dir)});
       board_[number].state = NodeState::down;
     }
   }
@@ -73,6 +81,7 @@ class Launcher {
   struct Child {
     std::uint32_t number;
     std::string name;
+    bool is_new;
     pid_t pid{};  ///< 0 while it does not run
     bool has_left{};
     Duration start_at{};
@@ -84,9 +93,18 @@ class Launcher {
     }
   };
 
+  /// A new node asks to join with the memory that the others leave it, which is known once they have loaded their data.
+  bool may_start(const Child& child) const {
+    if (stopping_ || elapsed_ < child.start_at) return false;
+    const auto is_loading = [&](const Child& other) {
+      return !other.is_new && board_[other.number].state == NodeState::down;
+    };
+    return has_started_ || !child.is_new || std::ranges::none_of(children_, is_loading);
+  }
+
   void supervise(Child& child) {
     if (child.pid == 0) {
-      if (!stopping_ && elapsed_ >= child.start_at) start(child);
+      if (may_start(child)) start(child);
       return;
     }
     if (int status{}; waitpid(child.pid, &status, WNOHANG) == child.pid) return on_exit(child, status);
@@ -119,7 +137,7 @@ class Launcher {
     share_memory_among(static_cast<std::uint32_t>(layout_.numbers.size()));
     const auto derive = [&](const Settings& machine) {
       Settings own = node_settings(machine, child.number);
-      if (http_port_ == 0) own.listen.http.clear();
+      if (!http_.address) own.listen.http.clear();
       own.restored = own.restored && !has_started_;
       return own;
     };
@@ -127,7 +145,7 @@ class Launcher {
       const auto machine = again_();
       return machine ? derive(*machine) : machine;
     };
-    const Launch launch{layout_, board_, child.number, http_port_};
+    const Launch launch{layout_, board_, child.number, http_, redis_};
     const auto served = serve(derive(settings_), again, &launch);
     if (!served) Log(settings_.log.level, settings_.log.format, child.name).error(served.error().message);
     return served ? 0 : 1;
@@ -137,10 +155,6 @@ class Launcher {
     child.pid = 0;
     Board::Entry& entry = board_[child.number];
     child.has_left = status == 0 && entry.state == NodeState::absent;
-    // Its last message may advise emptying its directory.
-    if (child.number == 1 && (child.has_left || (WIFEXITED(status) && status != 0)))
-      log_.warning(fmt::format("only {} belongs to node {}: the directories kvnode.N there hold other nodes' data",
-                               (settings_.node.data_dir / "starling.*").native(), child.name));
     if (child.has_left) {
       if (settings_.storage.engine != EngineKind::memory)
         vacate_directory(node_directory(settings_.node.data_dir, child.number));
@@ -166,6 +180,7 @@ class Launcher {
   void stop() {
     if (std::exchange(stopping_, true)) return;
     notify_service_manager("STOPPING=1");
+    for (SharedPort* port : {&http_, &redis_}) port->sockets.clear();
     // The signal may have reached the whole process group, and a second one would cut a node's stop short.
     for (const Child& child : children_)
       if (board_[child.number].state != NodeState::stopping) child.send(SIGTERM);
@@ -190,7 +205,7 @@ class Launcher {
   Settings settings_;  ///< as last reloaded
   const Layout& layout_;
   const ReadSettings& again_;
-  std::uint16_t http_port_;
+  SharedPort http_, redis_;
   Log& log_;
   Board& board_ = Board::create_shared();
   Duration frozen_after_ = watchdog_period().value_or(default_frozen_after);
@@ -221,19 +236,20 @@ Result<> launch_nodes(const Settings& settings, const Layout& layout, const Read
   const Endpoints& endpoints = **found;
 
   // This also keeps a second start away from the directories of running nodes.
-  const auto clients = claim_port(endpoints.client.listens, "clients");
+  const auto clients = claim_port(endpoints.client.listens, "clients", {});
   if (!clients) return std::unexpected(clients.error());
-  const auto redis = claim_port(endpoints.redis, "Redis clients");
+  auto redis = claim_port(endpoints.redis, "Redis clients", layout.numbers);
   if (!redis) return std::unexpected(redis.error());
-  const auto http = claim_port(endpoints.http, "HTTP");
+  auto http = claim_port(endpoints.http, "HTTP", layout.numbers);
   if (!http && settings.listen.http != Settings{}.listen.http) return std::unexpected(http.error());
   if (!http) log.info(fmt::format("serves no HTTP: {} is taken, and listen.http names no other", settings.listen.http));
   if (http && endpoints.http) log.info("the nodes share the HTTP address " + to_string(endpoints.http));
+  if (endpoints.redis) log.info("the nodes share the Redis address " + to_string(endpoints.redis));
 
   if (settings.storage.engine != EngineKind::memory)
     for (const std::uint32_t number : layout.numbers)
       if (auto occupied = occupy_directory(node_directory(settings.node.data_dir, number)); !occupied) return occupied;
-  return Launcher(settings, layout, again, http ? endpoints.http.port : std::uint16_t{}, log).run();
+  return Launcher(settings, layout, again, std::move(http).value_or(SharedPort{}), *std::move(redis), log).run();
 }
 
 }  // namespace starling::runtime

@@ -145,7 +145,7 @@ void report_endpoints(const Endpoints& endpoints, const Launch* launch, Log& log
     log.info(
         fmt::format("the HTTP API, the status page and the metrics are on loopback only. For other machines, set "
                     "listen.http = \"0.0.0.0:{}\"",
-                    launch != nullptr ? launch->shared_http_port : endpoints.http.port));
+                    launch != nullptr ? launch->http.address.port : endpoints.http.port));
 }
 
 gateway::http::Settings http_settings(const Settings& settings) {
@@ -158,7 +158,7 @@ gateway::http::Settings http_settings(const Settings& settings) {
 /// Several nodes may share a machine, and none of them has asked for the standard port.
 Result<> listen_http(const Settings& settings, const Endpoints& endpoints, Driver& driver, Log& log) {
   if (!endpoints.http) return {};
-  auto listening = driver.listen_http(endpoints.http, http_settings(settings), PortUse::exclusive);
+  auto listening = driver.listen_http(endpoints.http, http_settings(settings));
   if (!listening && settings.listen.http != Settings{}.listen.http) return listening;
   log.info(listening
                ? fmt::format("serves HTTP on {}", to_string(endpoints.http))
@@ -212,8 +212,8 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   const gateway::redis::Settings redis{settings.redis.multi_per_key, settings.redis.pipeline_per_key};
   std::optional<Sibling> sibling;
   if (given.launch != nullptr)
-    sibling.emplace(*given.launch, loop, log, node, driver, endpoints, http_settings(settings), redis);
-  else if (auto listening = driver.listen_redis(endpoints.redis, redis, PortUse::exclusive); !listening)
+    sibling.emplace(*given.launch, loop, log, node, driver, lane, endpoints.http, http_settings(settings), redis);
+  else if (auto listening = driver.listen_redis(endpoints.redis, redis); !listening)
     return listening;
   const auto stop = [&] { sibling ? sibling->stop() : driver.stop(); };
   Resolver resolver(loop, driver, log, seeds, [&](const Address& seed) { return node.is_in_touch_with(seed); });
@@ -262,7 +262,7 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   const Watchdog watchdog(loop);
   loop.run();
   if (driver.halted() && driver.halted()->failed) return fail(ErrorCode::storage_failed, driver.halted()->why);
-  return outcome && sibling ? sibling->outcome() : outcome;
+  return outcome;
 }
 
 }  // namespace

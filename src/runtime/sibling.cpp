@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/http/json/errors.hpp"
+#include "runtime/process/memory_limit.hpp"
 
 namespace starling::runtime {
 
@@ -27,21 +28,23 @@ std::vector<Address> Launch::siblings(const Address& own_peer) const {
   return peers;
 }
 
-Sibling::Sibling(const Launch& launch, Loop& loop, Log& log, const node::Node& node, Driver& driver,
-                 const Endpoints& endpoints, gateway::http::Settings http, gateway::redis::Settings redis)
+Sibling::Sibling(const Launch& launch, Loop& loop, Log& log, const node::Node& node, Driver& driver, ShardLane& lane,
+                 const Address& own_http, gateway::http::Settings http, gateway::redis::Settings redis)
     : launch_(launch),
       entry_(launch.board[launch.number]),
       loop_(loop),
+      log_(log),
       node_(node),
       driver_(driver),
-      own_http_(endpoints.http),
-      shared_http_{endpoints.http.ip, launch.shared_http_port},
-      shared_redis_(endpoints.redis),
-      http_(std::move(http)),
-      redis_(redis),
+      lane_(lane),
+      index_part_(lane.counts().index_capacity),
+      own_http_(own_http),
       began_(loop.now()),
       timer_([&loop](uv_timer_t* timer) { return uv_timer_init(loop.get(), timer); }) {
-  http_.check_path = [this](std::string_view path) { return check_shared(path); };
+  http.check_path = [this](std::string_view path) { return check_shared(path); };
+  http_.accept = driver.acceptor(http);
+  redis_.accept = driver.acceptor(redis);
+  pool_index();
   if (node.config().surplus) {
     const std::string warning = fmt::format(
         "node.count is {} on its machine, and this further node still runs because it may hold data: run 'kvcli "
@@ -68,6 +71,10 @@ void Sibling::on_ready() {
 
 void Sibling::stop() {
   entry_.state = NodeState::stopping;
+  for (Entrance* entrance : {&http_, &redis_}) {
+    entrance->listeners.clear();
+    entrance->port.sockets.clear();
+  }
   driver_.stop();
 }
 
@@ -77,15 +84,14 @@ void Sibling::update() {
   if (entry_.state == NodeState::stopping) return;
   const Duration age = loop_.now() - began_;
   if (driver_.in_cluster()) entry_.cluster = driver_.cluster();
-  const NodeState state = find_state();
+  pool_index();
+  entry_.state = find_state();
   holds_redis_ = holds_redis_ && age < redis_hold_max && std::ranges::any_of(launch_.layout.numbers, [&](auto other) {
-                   return other != launch_.number && launch_.board.state_of(other, now) == NodeState::down;
+                   return launch_.board.state_of(other, now) == NodeState::down;
                  });
-  const bool accepts = launch_.board.should_accept(launch_.number, state, now);
-  outcome_ = accept_shared(accepts, accepts && !holds_redis_);
-  if (!outcome_) return stop();
-  entry_.state = state;  // only now may the others stop listening
-  const bool is_left_out = state == NodeState::outside && age >= admission_timeout;
+  update_listeners(http_, now);
+  if (!holds_redis_) update_listeners(redis_, now);
+  const bool is_left_out = entry_.state == NodeState::outside && age >= admission_timeout;
   if ((has_served_ && !holds_redis_) || is_left_out) entry_.has_started = true;
 }
 
@@ -97,13 +103,28 @@ NodeState Sibling::find_state() const {
   return node_.is_established() ? NodeState::unready : NodeState::outside;
 }
 
-Result<> Sibling::accept_shared(bool http, bool redis) {
-  if (!http) driver_.stop_listening(shared_http_);
-  if (!redis) driver_.stop_listening(shared_redis_);
-  if (http && shared_http_ && !driver_.listens(shared_http_))
-    if (auto listening = driver_.listen_http(shared_http_, http_, PortUse::shared); !listening) return listening;
-  if (redis && !driver_.listens(shared_redis_)) return driver_.listen_redis(shared_redis_, redis_, PortUse::shared);
-  return {};
+void Sibling::update_listeners(Entrance& entrance, Board::Clock::time_point now) {
+  for (const auto& [owner, socket] : entrance.port.sockets) {
+    auto& listener = entrance.listeners[owner];
+    if (!launch_.board.should_accept(launch_.number, owner, now)) {
+      listener.reset();
+    } else if (!listener) {
+      listener = Listener::adopt(loop_, socket.number(), entrance.accept);
+      if (!listener && !std::exchange(entrance.has_failed, true))
+        log_.error(
+            fmt::format("cannot listen on {}, and keeps trying: stop the program that has taken the port, or raise the "
+                        "limit of open files",
+                        to_string(entrance.port.address)));
+    }
+  }
+}
+
+/// After node.count was raised, the older nodes hold more than their part until the new ones have taken it over.
+void Sibling::pool_index() {
+  // A process cannot borrow beyond its ulimit.
+  if (index_part_ == 0 || process_memory_max() != UINT64_MAX) return;
+  lane_.set_index_capacity(
+      launch_.board.pool_index(launch_.number, lane_.index_entries(), index_part_, launch_.layout.numbers.size()));
 }
 
 /// Any node may answer at the shared address, so the probe speaks for all, and the counters of one would mislead.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +11,7 @@
 #include "runtime/driver.hpp"
 #include "runtime/machine/board.hpp"
 #include "runtime/machine/layout.hpp"
+#include "runtime/net/shared_port.hpp"
 
 namespace starling::runtime {
 
@@ -17,45 +20,53 @@ struct Launch {
   const Layout& layout;
   Board& board;
   std::uint32_t number;
-  std::uint16_t shared_http_port;  ///< 0: the nodes serve no HTTP
+  SharedPort& http;
+  SharedPort& redis;
 
   /// Returns the peer addresses of the machine's other nodes.
   std::vector<Address> siblings(const Address& own_peer) const;
 };
 
-/// A node's part among the several of its machine. It publishes the node's state, and listens at the shared addresses
-/// while no other node would serve their clients better.
+/// A node's part among the several of its machine. It publishes the node's state, accepts connections at the shared
+/// addresses, and pools the memory for its index.
 class Sibling {
  public:
-  Sibling(const Launch& launch, Loop& loop, Log& log, const node::Node& node, Driver& driver,
-          const Endpoints& endpoints, gateway::http::Settings http, gateway::redis::Settings redis);
+  Sibling(const Launch& launch, Loop& loop, Log& log, const node::Node& node, Driver& driver, ShardLane& lane,
+          const Address& own_http, gateway::http::Settings http, gateway::redis::Settings redis);
   /// Publishes how the node has ended.
   ~Sibling();
 
   void on_ready();
   /// Stops the node, which remains a member.
   void stop();
-  /// Returns the error if it has stopped the node because a shared address could not be used.
-  const Result<>& outcome() const { return outcome_; }
 
  private:
+  struct Entrance {
+    SharedPort& port;
+    Listener::OnReady accept{};
+    std::map<std::uint32_t, std::unique_ptr<Listener>> listeners{};  ///< by the number of the socket's node
+    bool has_failed{};
+  };
+
   void update();
+  void pool_index();
   NodeState find_state() const;
-  Result<> accept_shared(bool http, bool redis);
+  void update_listeners(Entrance& entrance, Board::Clock::time_point now);
   std::optional<gateway::http::Response> check_shared(std::string_view path) const;
 
   const Launch& launch_;
   Board::Entry& entry_;
   Loop& loop_;
+  Log& log_;
   const node::Node& node_;
   Driver& driver_;
-  Address own_http_, shared_http_, shared_redis_;
-  gateway::http::Settings http_;
-  gateway::redis::Settings redis_;
+  ShardLane& lane_;
+  std::uint64_t index_part_;  ///< the index's capacity by an equal part of the memory
+  Address own_http_;
+  Entrance http_{launch_.http}, redis_{launch_.redis};
   Instant began_;
   bool has_served_{};
   bool holds_redis_{true};
-  Result<> outcome_;
   Handle<uv_timer_t> timer_;
 };
 

@@ -98,6 +98,18 @@ class NodeCount(harness.SystemTest):
         self.assertNotIn("runs as process", a.log_text())
         self.assertEqual(len(kvcli(a, "list").split()), 50)
 
+    def test_a_higher_count_refuses_no_key_and_joins_only_with_memory_for_the_move(self) -> None:
+        a = self.machine("a", 1, node__per_machine=512, cluster__replicas=1).start("ready:")
+        capacity = int(re.search(r"^starling_index_capacity (\d+)", fetch(a, "/metrics")[1], re.MULTILINE)[1])
+        execute(program("kvbench"), "--nodes", "%s:%d" % a.client, "--workload", "load", "--closed",
+                "--keys", capacity * 6 // 10)
+        a.settings["node.per_machine"] = "1024"  # the same memory for two
+        self.restart(a, 2, "[a] ready:")
+        a.call("kv.put", "new", "key")
+        self.wait_until(lambda: "lacks the memory" in fetch(a, "/v1/cluster/status", OWN_HTTP)[1])
+        a.settings["node.per_machine"] = "512"
+        self.restart(a, 2, "2 of 2 nodes are ready")
+
     def test_the_launcher_supervises_its_nodes_for_the_service_manager(self) -> None:
         def hear(start: str) -> None:
             self.wait_until(lambda: manager.recv(1000).decode().startswith(start), start, every=0.01, patience=3)
@@ -119,6 +131,8 @@ class NodeCount(harness.SystemTest):
 
         first, frozen = pid_of(a, "a"), pid_of(a, "a.2")
         os.kill(frozen, signal.SIGSTOP)
+        self.assertEqual(answering(a), {"a", "a.3"})
+        self.assertNotIn("killing it", a.log_text())
         hear("STATUS=2 of 3")
         self.assertEqual(fetch(a, "/readyz")[0], 503)
         hear("STATUS=3 of 3")

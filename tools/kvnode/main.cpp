@@ -42,7 +42,6 @@ int convert(const starling::runtime::Settings& settings, starling::runtime::Engi
 /// Converts the directories of the machine's nodes in turn. Skips those of further nodes that have never run.
 int convert_all(const starling::runtime::Settings& machine, const starling::runtime::Layout& layout,
                 starling::runtime::EngineKind to) {
-  starling::runtime::share_memory_among(static_cast<std::uint32_t>(layout.numbers.size()));
   for (const std::uint32_t number : layout.numbers) {
     const auto settings = starling::runtime::node_settings(machine, number);
     if (number > 1 && !starling::runtime::has_engine_files(settings.node.data_dir)) continue;

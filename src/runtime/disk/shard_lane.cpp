@@ -16,6 +16,7 @@ ShardLane::~ShardLane() { engine_.wait_by({}); }
 std::vector<Result<storage::Answer>> ShardLane::run(DiskBatch& batch, const Unsynced& unsynced) {
   const std::lock_guard inside(inside_);
   is_at_work_ = true;
+  engine_.set_index_capacity(index_capacity_);
   auto& commands = batch.commands;
   scheduler_.resume(batch.tickets, commands);
   running_ = commands;

@@ -65,6 +65,9 @@ class ShardLane {
   };
   /// Never waits. While the disk thread is inside, `keys` dates from the previous call.
   Counts counts();
+  std::uint64_t index_entries() const { return index_entries_; }
+  /// Applies from the next batch on. Never waits.
+  void set_index_capacity(std::uint64_t entries) { index_capacity_ = entries; }
 
  private:
   Result<> wait_outside(const std::function<Result<>()>& wait);
@@ -75,7 +78,7 @@ class ShardLane {
   storage::Shard& shard_;
   storage::Scheduler<port::Ticket> scheduler_{shard_};
   storage::Sending sending_;
-  std::uint64_t index_capacity_ = engine_.index_usage().capacity;
+  std::atomic<std::uint64_t> index_capacity_ = engine_.index_usage().capacity;
   std::atomic<std::uint64_t> index_entries_ = engine_.index_usage().entries;
   std::atomic<std::uint64_t> keys_{};
   std::atomic<std::uint64_t> tombstones_{};

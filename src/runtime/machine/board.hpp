@@ -29,6 +29,7 @@ class Board {
     std::atomic<NodeState> state{};
     std::atomic<Clock::time_point> heartbeat{};
     std::atomic<ClusterId> cluster{};
+    std::atomic<std::uint64_t> index_entries{};
     std::atomic<bool> has_started{};  ///< it has served, or waits for an operator
   };
   static_assert(std::atomic<Clock::time_point>::is_always_lock_free, "a lock would not work between processes");
@@ -40,8 +41,12 @@ class Board {
 
   /// Returns the node's state, which is `down` without a recent heartbeat.
   NodeState state_of(std::uint32_t number, Clock::time_point now) const;
-  /// Returns whether the node should accept connections at the shared addresses: no other node serves better.
-  bool should_accept(std::uint32_t number, NodeState state, Clock::time_point now) const;
+  /// Returns whether the node should accept the connections that the kernel assigns to node `owner`. Only the nodes in
+  /// the best state accept: their own connections, and those of nodes that are in a worse state or silent.
+  bool should_accept(std::uint32_t number, std::uint32_t owner, Clock::time_point now) const;
+  /// Publishes that the node's index uses `entries` of its `part`, and returns its capacity: those entries, and an
+  /// equal share of the free entries of all `nodes`. The capacities thus add up to the parts, wherever the data is.
+  std::uint64_t pool_index(std::uint32_t number, std::uint64_t entries, std::uint64_t part, std::size_t nodes);
   /// Returns the number of a node that makes the machine unready, or 0. A node outside the ring does not, or a join or
   /// a leave on all machines would take them all out of a load balancer.
   std::uint32_t find_unready(Clock::time_point now) const;

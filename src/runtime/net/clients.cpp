@@ -27,10 +27,12 @@ Clients::Clients(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, cons
 
 Clients::~Clients() = default;
 
-Result<> Clients::listen(const Address& at, std::string_view purpose, Greet greet, bool may_use_tls, PortUse use) {
-  auto listener = Listener::open(
-      loop_, at, purpose,
-      [this, greet = std::move(greet), may_use_tls](uv_stream_t* stream) { take_in(stream, greet, may_use_tls); }, use);
+Listener::OnReady Clients::acceptor(Greet greet, bool may_use_tls) {
+  return [this, greet = std::move(greet), may_use_tls](uv_stream_t* stream) { take_in(stream, greet, may_use_tls); };
+}
+
+Result<> Clients::listen(const Address& at, std::string_view purpose, Greet greet, bool may_use_tls) {
+  auto listener = Listener::open(loop_, at, purpose, acceptor(std::move(greet), may_use_tls));
   if (!listener) return std::unexpected(listener.error());
   listeners_[at] = *std::move(listener);
   return {};

@@ -41,8 +41,9 @@ class Clients final : public ClientConnectionOwner {
   /// Begins the conversation of one connection.
   using Greet = std::function<std::unique_ptr<gateway::Conversation>()>;
   /// `purpose`: for the words where that cannot be done.
-  Result<> listen(const Address& at, std::string_view purpose, Greet greet, bool may_use_tls = true,
-                  PortUse use = PortUse::exclusive);
+  Result<> listen(const Address& at, std::string_view purpose, Greet greet, bool may_use_tls = true);
+  /// Returns the callback for a listener of the caller's.
+  Listener::OnReady acceptor(Greet greet, bool may_use_tls = true);
   bool listens(const Address& at) const { return listeners_.contains(at); }
   void stop_listening(const Address& at) { listeners_.erase(at); }
   /// Applies a change of the gateway's access to every connection.

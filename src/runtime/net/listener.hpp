@@ -11,9 +11,6 @@
 
 namespace starling::runtime {
 
-/// The kernel spreads the connections to a shared port over the processes that listen on it.
-enum class PortUse : std::uint8_t { exclusive, shared };
-
 /// A TCP port that others connect to.
 class Listener {
  public:
@@ -22,10 +19,14 @@ class Listener {
 
   /// `purpose` is for the error text: "clients", "peers".
   static Result<std::unique_ptr<Listener>> open(Loop& loop, const Address& at, std::string_view purpose,
-                                                OnReady on_ready, PortUse use = PortUse::exclusive);
+                                                OnReady on_ready);
+  /// Listens on a duplicate of a bound socket. Returns null if that fails.
+  static std::unique_ptr<Listener> adopt(Loop& loop, int socket, OnReady on_ready);
 
  private:
   Listener(Loop& loop, OnReady on_ready);
+  /// Returns libuv's result.
+  int listen();
 
   OnReady on_ready_;
   Handle<uv_tcp_t> tcp_;

@@ -70,11 +70,16 @@ std::uint32_t memory_parts(std::optional<std::uint32_t> nodes_per_machine) {
   return nodes_per_machine.value_or(services * launched_nodes);
 }
 
-std::uint64_t memory_max(std::optional<std::uint32_t> nodes_per_machine) {
-  const std::uint32_t nodes = memory_parts(nodes_per_machine);
-  std::uint64_t bytes = uv_get_total_memory() / nodes;
+std::uint64_t process_memory_max() {
+  std::uint64_t bytes = UINT64_MAX;
   for (const auto resource : {RLIMIT_AS, RLIMIT_DATA})
     if (rlimit limit{}; getrlimit(resource, &limit) == 0) bytes = std::min<std::uint64_t>(bytes, limit.rlim_cur);
+  return bytes;
+}
+
+std::uint64_t memory_max(std::optional<std::uint32_t> nodes_per_machine) {
+  const std::uint32_t nodes = memory_parts(nodes_per_machine);
+  const std::uint64_t bytes = std::min(uv_get_total_memory() / nodes, process_memory_max());
   return std::min(bytes, cgroup_memory_max("/", nodes, std::min(nodes, launched_nodes)).value_or(bytes));
 }
 

@@ -14,6 +14,9 @@ void share_memory_among(std::uint32_t nodes);
 /// nodes of the launcher.
 std::uint32_t memory_parts(std::optional<std::uint32_t> nodes_per_machine);
 
+/// Returns the bytes that `ulimit` allows this process.
+std::uint64_t process_memory_max();
+
 /// Returns the bytes that this node may use: its equal part of physical memory and of the cgroup limits, at most its
 /// `ulimit`.
 std::uint64_t memory_max(std::optional<std::uint32_t> nodes_per_machine = {});

@@ -67,13 +67,33 @@ TEST_CASE("node.count: the fittest nodes accept clients, and only members make t
   const Board::Clock::time_point now;
   board[1].state = NodeState::outside;
   board[2].state = NodeState::ready;
-  CHECK_FALSE(board.should_accept(1, NodeState::outside, now));
-  CHECK(board.should_accept(1, NodeState::ready, now));
+  CHECK_FALSE(board.should_accept(1, 1, now));
+  CHECK(board.should_accept(2, 1, now));
+  CHECK(board.should_accept(2, 2, now));
   CHECK(board.find_unready(now) == 0);
   board[3].state = NodeState::unready;
   CHECK(board.find_unready(now) == 3);
 
   board[1].heartbeat = now + 6s;  // the others are frozen
-  CHECK(board.should_accept(1, NodeState::outside, now + 6s));
+  CHECK(board.should_accept(1, 2, now + 6s));
   CHECK(board.find_unready(now + 6s) == 2);
+}
+
+TEST_CASE("node.count: a ready node keeps its connections until it falls silent") {
+  Board board;
+  const Board::Clock::time_point now;
+  board[1].state = board[2].state = NodeState::ready;
+  CHECK_FALSE(board.should_accept(1, 2, now + 900ms));
+  CHECK(board.should_accept(1, 2, now + 1100ms));
+}
+
+TEST_CASE("node.count: an index is full only when all together are") {
+  Board board;
+  CHECK(board.pool_index(1, 140, 100, 2) == 170);
+  CHECK(board.pool_index(2, 0, 100, 2) == 30);
+  CHECK(board.pool_index(2, 60, 100, 2) == 60);
+  CHECK(board.pool_index(1, 140, 100, 2) == 140);
+  CHECK(board.pool_index(1, 60, 100, 2) == 100);
+  board.pool_index(1, 500, 100, 2);
+  CHECK(board.pool_index(2, 0, 100, 2) == 1);
 }
