@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/plan/join_memory.hpp"
 #include "admin/plan/machine_changes.hpp"
 #include "admin/plan/takeover.hpp"
 #include "membership/node_names.hpp"
@@ -70,7 +71,10 @@ std::vector<topology::HeldJoin> held_joins(const health::Roster& roster, const t
   if (intent.come.empty()) return {};
   auto members = topology::members_after(roster.ring(), intent);
   if (!members) return {};
-  return topology::held_joins(roster.ring(), *std::move(members), node_namer(roster, now));
+  auto held = topology::held_joins(roster.ring(), *std::move(members), node_namer(roster, now));
+  if (!intent.swap)
+    for (auto& join : joins_without_memory(roster, intent, now)) held.push_back(std::move(join));
+  return held;
 }
 
 std::vector<topology::HeldJoin> held_joins(const health::Roster& roster, Instant now) {
