@@ -31,6 +31,17 @@ Error earlier_write_failed() {
   return {ErrorCode::unavailable, "the command was not run, because an earlier write of its pipeline has failed"};
 }
 
+/// Returns the error of a read whose program has failed. If the program also writes, its error describes the write.
+Error error_of_read(Error error, bool program_writes) {
+  const bool in_doubt = meaning_of(error.code).may_have_happened;
+  if (in_doubt) error.code = ErrorCode::unavailable;
+  if (!program_writes || is_own_fault(error)) return error;
+  error.message = in_doubt ? "this read changed nothing, but its reply was lost with that of a write to its key: see "
+                             "the write's error, and read again"
+                           : "this read was sent together with a write to its key, which failed: " + error.message;
+  return error;
+}
+
 /// Takes so many items from `encoded` and returns their encoding, or nothing if it has fewer.
 BytesView take_items(ByteReader& encoded, std::size_t count) {
   const BytesView start = encoded.rest();
@@ -252,7 +263,7 @@ void Pipeline::on_failure(const Request& request, const Error& error) {
     if (is_innocent)
       slots_.retry(*slot);
     else
-      fail_slot(*slot, writes || !in_doubt ? error : Error{ErrorCode::unavailable, error.message});
+      fail_slot(*slot, writes ? error : error_of_read(error, request.writes));
   }
 }
 

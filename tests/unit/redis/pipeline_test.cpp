@@ -133,6 +133,22 @@ TEST_CASE_FIXTURE(Pipelines, "a failed write stops the writes behind it, but no 
   CHECK(ordered("GET data\nSET data 1\nGET data") == "$-1 -DISK_FULL injected $-1");
 }
 
+TEST_CASE_FIXTURE(Pipelines, "a read that fails with a write does not report the write's error as its own") {
+  for (FakeClient* client : {&ordered, &per_key}) {
+    const auto check = [&](ErrorCode code, BytesView of_write, BytesView of_read) {
+      fail_writes_of("k", code);
+      CHECK((*client)("GET k\nINCR k\nGET k\nPING") == fmt::format("{0} {1} {0} +PONG", of_read, of_write));
+    };
+    check(ErrorCode::in_doubt, "-IN_DOUBT the command may have changed any of its keys: injected",
+          "-UNAVAILABLE this read changed nothing, but its reply was lost with that of a write to its key: see the "
+          "write's error, and read again");
+    check(ErrorCode::unavailable, "-UNAVAILABLE injected",
+          "-UNAVAILABLE this read was sent together with a write to its key, which failed: injected");
+  }
+  node.intercept = [](const port::AtomicRequest&) { return ErrorCode::timed_out; };
+  CHECK(ordered("GET k\nGET k") == "-TIMED_OUT injected -TIMED_OUT injected");
+}
+
 TEST_CASE_FIXTURE(Pipelines, "status suggests per_key for deep pipelines, and reports refusals") {
   const auto warnings = [&] {
     wire::Usage usage;
