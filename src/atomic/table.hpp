@@ -10,8 +10,10 @@
 
 namespace starling::atomic {
 
-/// Holds work under way, by request id or token. Like a SlotTable it reuses its slots, but the caller gives the id, and
-/// an item never moves. Items are visited in the order of their arrival, so that a simulation repeats.
+/// A hash multimap that reuses its nodes. An item never moves, and items are visited in the order of their arrival.
+///
+/// A SlotTable finds only by numbers that it has issued. The ids here are given: the token of a key, or a request id
+/// that several roles share.
 template <class Id, class T>
 class Table {
  public:
