@@ -88,8 +88,9 @@ bool Learner::on_storage(wire::RequestId request, Result<storage::Answer>& answe
 void Learner::on_own_row(Read& read, storage::Answer& answer, Step& step) {
   const Epoch version = step.version_of(read.key);
   if (version != read.version && !planted(Bug::learned_across_versions)) return give_to_proposer(read, step);
+  const bool is_repeat = read.earlier.digest != 0;
   bool needs_proof = false;
-  if (read.earlier.digest != 0) {  // that read has proved its row chosen
+  if (is_repeat) {  // that read has proved its row chosen
     read.digest = read.earlier.digest;
     if (port::expect<storage::DigestAnswer>(answer).digest != read.digest && !planted(Bug::earlier_read_trusted))
       return give_to_proposer(read, step);
@@ -100,7 +101,7 @@ void Learner::on_own_row(Read& read, storage::Answer& answer, Step& step) {
   }
   if (read.peer == step.self) return needs_proof ? give_to_proposer(read, step) : on_confirmed(read, step);
   read.asked = step.view.now;
-  step.send(read.peer, wire::AtomicConfirm{read.id, version, read.key.bytes, read.digest, needs_proof});
+  step.send(read.peer, wire::AtomicConfirm{read.id, version, read.key.bytes, read.digest, needs_proof, is_repeat});
 }
 
 void Learner::on_message(NodeId from, const wire::AtomicConfirmed& reply, Step& step) {
@@ -185,11 +186,12 @@ void Learner::on_message(NodeId from, wire::AtomicConfirm&& question, Step& step
   if (admitted) admitted = question_budget_.take(key->bytes.size(), step.out);
   if (!admitted) return step.send(from, wire::AtomicConfirmed{question.request, std::move(admitted.error())});
   const wire::RequestId id = step.next_request();
-  questions_.emplace(id, from, question.request, question.digest, key->bytes.size());
-  if (question.needs_proof)
-    step.store(id, storage::Get{.partition = partition, .key = *std::move(key), .outline = true});
-  else
+  questions_.emplace(id, from, question.request, question.digest, question.needs_proof, key->bytes.size());
+  // Only the whole row shows damage or loss. Its outline does not, nor does a digest from memory.
+  if (question.is_repeat)
     step.store(id, storage::GetDigest{partition, *std::move(key)});
+  else
+    step.store(id, storage::Get{partition, *std::move(key)});
 }
 
 void Learner::confirm(const Question& question, Result<storage::Answer>& answer, Step& step) {
@@ -198,7 +200,8 @@ void Learner::confirm(const Question& question, Result<storage::Answer>& answer,
   const std::uint64_t digest =
       row != nullptr ? causal::digest(row->object) : port::expect<storage::DigestAnswer>(*answer).digest;
   const bool is_same = digest == question.digest || planted(Bug::confirmed_other_row);
-  const bool is_proved = row == nullptr || shows_chosen(row->object) || planted(Bug::confirmed_without_proof);
+  const bool is_proved =
+      !question.needs_proof || (row != nullptr && shows_chosen(row->object)) || planted(Bug::confirmed_without_proof);
   step.send(question.from, wire::AtomicConfirmed{.request = question.request, .confirmed = is_same && is_proved});
 }
 

@@ -10,7 +10,7 @@
 namespace starling::atomic {
 
 /// Reads a key that nobody is writing, without a round: the learner of "Paxos Made Simple", §2.3. It reads this node's
-/// row, and has one peer confirm the row's digest. The row then holds the key's state, because:
+/// row, and has one peer read and compare its copy. The row then holds the key's state, because:
 ///
 /// - It is chosen. One of the two copies records the votes of a majority, or neither has a proposal.
 /// - No later state was chosen before the read arrived. The two nodes are a majority in the same version of the
@@ -52,6 +52,7 @@ class Learner {
     NodeId from;
     wire::RequestId request;
     std::uint64_t digest{};
+    bool needs_proof{};
     std::size_t bytes{};
   };
 

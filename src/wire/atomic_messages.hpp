@@ -47,6 +47,7 @@ struct AtomicConfirm {
   Bytes key;
   std::uint64_t digest{};  ///< causal::digest of the sender's row
   bool needs_proof{};      ///< the receiver's copy must also record the votes of a majority
+  bool is_repeat{};        ///< of a read that has just verified two copies, so a remembered digest will do
   friend bool operator==(const AtomicConfirm&, const AtomicConfirm&) = default;
 };
 struct AtomicConfirmed {

@@ -317,7 +317,9 @@ auto fields(Of<AtomicAccepted> auto& m) { return list(m.request, m.error, m.outb
 constexpr MessageKind kind(Type<AtomicReceipts>) { return {70, "atomic_receipts", 6}; }
 auto fields(Of<AtomicReceipts> auto& m) { return std::tie(m.receipts); }
 constexpr MessageKind kind(Type<AtomicConfirm>) { return {71, "atomic_confirm", 6}; }
-auto fields(Of<AtomicConfirm> auto& m) { return std::tie(m.request, m.epoch, m.key, m.digest, m.needs_proof); }
+auto fields(Of<AtomicConfirm> auto& m) {
+  return std::tie(m.request, m.epoch, m.key, m.digest, m.needs_proof, m.is_repeat);
+}
 constexpr MessageKind kind(Type<AtomicConfirmed>) { return {72, "atomic_confirmed", 6}; }
 auto fields(Of<AtomicConfirmed> auto& m) { return std::tie(m.request, m.error, m.confirmed); }
 constexpr MessageKind kind(Type<AtomicChanged>) { return {60, "atomic_changed", 5}; }

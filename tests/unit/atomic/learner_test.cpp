@@ -48,12 +48,12 @@ TEST_CASE_FIXTURE(PaxosWorld, "the learner and the proposer give the same answer
     }
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "a query reads one row, and its repetition none") {
+TEST_CASE_FIXTURE(PaxosWorld, "a query reads two rows, and its repetition none") {
   ask(a, put("x"));
   reads = messages = 0;
   const auto first = ask(b, query({"get", "key"})).value();
   CHECK(ask_again(b, query({"get", "key"}), first).value() == wire::AtomicResult{.digest = first.digest});
-  CHECK(reads == 1);
+  CHECK(reads == 2);
   CHECK(messages == 4);
 }
 
@@ -101,14 +101,27 @@ TEST_CASE_FIXTURE(PaxosWorld, "a read leaves a replica whose disk hangs") {
   CHECK(ask(d).value().value == "x");
 }
 
-TEST_CASE_FIXTURE(PaxosWorld, "a replica that has found its row lost or damaged does not confirm it") {
+TEST_CASE_FIXTURE(PaxosWorld, "a peer finds its row lost or damaged, and does not confirm it") {
   for (const char* value : {"old", "x"}) ask(a, put(value));
+  REQUIRE(propose(c, b).value().value == "x");
+  storage::Engine& disk = host(b).disk;
+  SUBCASE("lost") { REQUIRE((disk.begin() && disk.erase(key) && disk.commit())); }
+  SUBCASE("damaged") { REQUIRE((disk.begin() && disk.update(key, "damaged") && disk.commit())); }
+  prepares = 0;
+  propose(c, b);
+  CHECK(prepares > 0);
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a replica that has found its row lost or damaged does not confirm a repeated query") {
+  for (const char* value : {"old", "x"}) ask(a, put(value));
+  const auto first = propose(c, b, query({"get", "key"})).value();
   storage::Engine& disk = host(b).disk;
   SUBCASE("lost") { REQUIRE((disk.begin() && disk.erase(key) && disk.commit())); }
   SUBCASE("damaged") { REQUIRE((disk.begin() && disk.update(key, "damaged") && disk.commit())); }
   (void)execute(b, storage::Get{{}, key});
   prepares = 0;
-  propose(c, b);
+  host(c).reaches = {b};
+  ask_again(c, query({"get", "key"}), first);
   CHECK(prepares > 0);
 }
 
