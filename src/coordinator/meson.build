@@ -3,4 +3,4 @@ coordinator_sources = files(
   'collections_request.cpp', 'item_reader.cpp', 'item_requests.cpp', 'page_reader.cpp', 'query_request.cpp',
   'quorum.cpp', 'read_ahead.cpp', 'read_repair.cpp', 'retries.cpp', 'reachability.cpp', 'scan_cursor.cpp', 'scan_request.cpp', 'stand_ins.cpp', 'trace.cpp', 'wake_queue.cpp', 'write_set.cpp')
 coordinator_planted = files('forwarded_write.cpp', 'get_request.cpp', 'informed_write.cpp', 'levels.cpp', 'put_request.cpp', 'read.cpp', 'replica_latencies.cpp', 'replica_set.cpp', 'scan_page.cpp', 'write.cpp',
-  'changes_request.cpp', 'item_watches.cpp', 'watch_position.cpp')
+  'changes_request.cpp', 'item_watches.cpp', 'put_request_answer.cpp', 'watch_position.cpp')
