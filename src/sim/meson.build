@@ -21,7 +21,7 @@ planted_core_lib = static_library('planted_core',
 
 sim_lib = static_library('sim',
   'apart.cpp', 'dump.cpp', 'mutants.cpp', 'pressure.cpp', 'recovery.cpp', 'scaling.cpp', 'setting.cpp', 'settling.cpp',
-  'trial.cpp',
+  'trial.cpp', 'trial_cluster.cpp',
   'faults/damage_faults.cpp', 'faults/fault_kinds.cpp', 'faults/faults.cpp', 'faults/machine_faults.cpp',
   'faults/network_faults.cpp', 'faults/orders.cpp',
   'model/fault.cpp',

@@ -5,11 +5,9 @@
 
 #include <algorithm>
 
-#include "base/ensure.hpp"
 #include "sim/check/query_rules.hpp"
 #include "sim/check/story.hpp"
 #include "sim/faults/faults.hpp"
-#include "sim/faults/orders.hpp"
 #include "sim/monitors/availability.hpp"
 #include "sim/monitors/conditions.hpp"
 #include "sim/monitors/deliveries.hpp"
@@ -18,6 +16,7 @@
 #include "sim/pressure.hpp"
 #include "sim/recovery.hpp"
 #include "sim/scaling.hpp"
+#include "sim/trial_cluster.hpp"
 #include "sim/workloads/archivist.hpp"
 #include "sim/workloads/atomic_workload.hpp"
 #include "sim/workloads/clients.hpp"
@@ -39,22 +38,6 @@ namespace {
 constexpr Duration supervision_period = 1s;
 constexpr Duration watch_every = 50ms;
 
-Setting setting_of(const TrialConfig& config) {
-  const auto hosts = config.machines && !config.hosts ? 6 + Random(~config.seed * 101).below(4) : config.hosts;
-  Setting setting(config.seed, hosts, config.maintenance ? RingChanges::always : config.ring_changes,
-                  config.backups, config.data_model || config.maintenance);
-  if (config.maintenance) setting.keep_to_majorities();
-  setting.node.replicas = config.replicas;
-  setting.loses_state |= config.lost_state;
-  setting.collections = config.collections.value_or(setting.collections);
-  return setting;
-}
-
-std::size_t machines_of(const TrialConfig& config) {
-  if (config.machines) return config.seed % 3 == 0 ? 4 : 3;
-  return Random(~config.seed * 37).chance(1, 4) ? 2 + config.seed % 3 : 0;
-}
-
 void drop_since(Instant since, std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) {
   std::erase_if(violations, [&](const Violation& one) {
     return std::ranges::any_of(one.ops, [&](OpId id) { return end_of(id) >= since; });
@@ -66,16 +49,10 @@ class Trial {
   explicit Trial(const TrialConfig& config)
       : config_(config),
         setting_(setting_of(config)),
-        world_({.seed = config.seed,
-                .hosts = setting_.hosts,
-                .machines = machines_of(config),
-                .engine = config.engine,
-                .sending = setting_.sending,
-                .cold = setting_.cold,
-                .node = setting_.node}),
+        world_(world_config_of(config, setting_)),
         spare_(world_.add_host().index()),
         forgetful_(world_.random().below(setting_.hosts)),
-        reserves_(add_reserves()),
+        reserves_(add_reserves(world_, config, setting_)),
         leaves_one_dead_(!config.maintenance && setting_.hosts >= can_miss_one && world_.random().chance(1, 4)),
         workload_(setting_.draw_workload(world_.random())),
         clients_(world_, workload_, history_) {}
@@ -94,23 +71,6 @@ class Trial {
   }
 
  private:
-  /// One that asks to join as soon as it is put to use, and one that waits to be invited; or a machine of two.
-  std::vector<HostIndex> add_reserves() {
-    if (!setting_.ring_changes) return {};
-    std::vector<Address> seeds;
-    for (HostIndex host = 0; host < setting_.hosts; ++host) seeds.push_back(world_.host(host).peer());
-    const HostIndex eager = world_.add_host(seeds).index();
-    if (!config_.machines) return {eager, world_.add_host().index()};
-    const std::vector both{eager, world_.add_host(seeds).index()};
-    for (const HostIndex host : both) {
-      node::Config& node = world_.host(host).config();
-      node.machine = reserve_machine;
-      node.node_count = 2;
-      if (config_.seed % 5 >= 3) node.init = node::InitMode::never;  // it waits for an operator
-    }
-    return both;
-  }
-
   /// The machine that may be lost is one of them, and a second one if all replicas find a place without both.
   std::vector<HostIndex> leavers() const {
     if (setting_.hosts < config_.replicas + 2) return {forgetful_};
@@ -149,27 +109,9 @@ class Trial {
     if (setting_.announces_restores) world_.host(forgetful_).disk().announce_restores();
     world_.retire(spare_);
     for (const HostIndex reserve : reserves_) world_.retire(reserve);
-    if (regroups()) world_.host(0).config().speaks = ring::Feature::slices.since.protocol - 1;
-    world_.start_all();
-    ensure(world_.found(), "a cluster is not founded in fair weather");
-    if (regroups()) upgrade_founder();
+    found_cluster(world_, config_, setting_);
     if (setting_.atomic && setting_.collections && config_.seed % 2 == 1) atomics_.use_items();
     poll();
-  }
-
-  /// Returns whether a node of the previous release founds the cluster, so that there is something to regroup.
-  bool regroups() const {
-    return config_.machines && setting_.ring_changes && setting_.node.speaks == wire::newest_version &&
-           Random(~config_.seed * 103).chance(1, 2);
-  }
-
-  void upgrade_founder() {
-    world_.host(0).kill();
-    for (HostIndex host = 0; host < world_.hosts(); ++host) world_.host(host).pin_newest_release();
-    world_.host(0).start();
-    world_.run_for(10s);
-    world_.ask(0, port::PolicyRequest{.change = {.kind = ring::PolicyChange::Kind::finish_upgrade}, .timeout = {}});
-    world_.run_for(2s);
   }
 
   void log(HostIndex host, const port::Notice& notice) {
@@ -217,7 +159,7 @@ class Trial {
     if (setting_.supervised) supervise();
     if (setting_.reclaims)
       keep_asking("repair.now", port::RepairNowRequest{.reclaim = true}, Random(~config_.seed * 59));
-    if (regroups() && !config_.maintenance)
+    if (regroups(config_, setting_) && !config_.maintenance)
       keep_asking("cluster.regroup", port::ChangeRequest{.kind = port::ChangeRequest::Kind::regroup, .timeout = 2s},
                   Random(~config_.seed * 107));
     files_.sweeps_urgently = setting_.reclaims && setting_.node.read.kind != QuorumLevel::Kind::one;
