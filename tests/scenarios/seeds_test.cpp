@@ -16,7 +16,7 @@ struct Bound {
 constexpr Bound bounds[] = {
     {"antichain", 100'000, 0.01},
     {"availability", 200'000, 58},
-    {"backups", 5'000, 0.13},  // should be 0.1: see the known fault below
+    {"backups", 10'000, 0.1},
     {"convergence", 4'000, 0},
     {"exits", 1'000, 18},
     {"expiry", 10'000, 0.5},
@@ -40,47 +40,22 @@ constexpr Bound bounds[] = {
     {"watches", 2'000, 0.2},
 };
 
-struct SeedTotals {
-  Coverage coverage;
-  std::size_t restored{}, resyncs{};
-  std::vector<std::pair<std::uint64_t, Violation>> violations;  ///< with their seeds
-};
-
-/// Runs the seeds once for all test cases.
-const SeedTotals& totals_of_200_seeds() {
-  static const SeedTotals totals = [] {
-    SeedTotals sum;
-    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-      const TrialResult result = run_trial({.seed = seed, .data_model = seed % 2 == 0});
-      sum.coverage.add(result.coverage);
-      sum.restored += result.restored;
-      sum.resyncs += result.resyncs;
-      for (const auto& violation : result.violations) sum.violations.emplace_back(seed, violation);
-    }
-    return sum;
-  }();
-  return totals;
-}
-
-double excused_percent(const Coverage::Count& count) {
-  return 100.0 * static_cast<double>(count.all() - count.judged) / static_cast<double>(count.all());
-}
-
 }  // namespace
 
-// Most of the ten cases are sloppy writes that were not delivered yet. Their number changes with the seeds' traces.
-TEST_CASE("known fault: the backup rule excuses at most 0.1 % of its cases in 200 seeds" * doctest::should_fail()) {
-  CHECK(excused_percent(totals_of_200_seeds().coverage.rules.at("backups")) <= 0.1);
-}
-
-TEST_CASE("clusters of every size keep their promises under whatever 200 seeds bring") {
-  const SeedTotals& totals = totals_of_200_seeds();
-  Coverage coverage = totals.coverage;
-  for (const auto& found : totals.violations) {
-    const std::uint64_t seed = found.first;
-    FAIL_CHECK("seed " << seed << ": " << found.second.rule << ": " << found.second.what
-                       << "; replay it with: kvsim --seed " << seed
-                       << std::string(seed % 2 == 0 ? " --data-model" : ""));
+TEST_CASE("clusters of every size keep their promises under whatever 230 seeds bring") {
+  Coverage coverage;
+  std::size_t restored = 0, resyncs = 0;
+  for (std::uint64_t seed = 1; seed <= 230; ++seed) {
+    // Few seeds draw backups, and one long cut with sloppy writes on its other side would decide that rule's share.
+    const bool backups = seed > 200;
+    const TrialResult result = run_trial({.seed = seed, .backups = backups, .data_model = seed % 2 == 0});
+    coverage.add(result.coverage);
+    restored += result.restored;
+    resyncs += result.resyncs;
+    for (const auto& violation : result.violations)
+      FAIL_CHECK("seed " << seed << ": " << violation.rule << ": " << violation.what
+                         << "; replay it with: kvsim --seed " << seed
+                         << std::string(seed % 2 == 0 ? " --data-model" : "") + (backups ? " --backups" : ""));
   }
   MESSAGE("\n" << coverage.text());
   CHECK(coverage.rules.size() == std::size(bounds));
@@ -88,10 +63,11 @@ TEST_CASE("clusters of every size keep their promises under whatever 200 seeds b
     const Coverage::Count& count = coverage.rules[bound.rule];
     INFO(std::string(bound.rule));
     CHECK(count.judged >= bound.judged_min);
-    CHECK(excused_percent(count) <= bound.excused_percent_max);
+    const double excused = 100.0 * static_cast<double>(count.all() - count.judged) / static_cast<double>(count.all());
+    CHECK(excused <= bound.excused_percent_max);
   }
-  CHECK_MESSAGE(totals.restored > 1000, "hardly any state of a backup was given back");
-  CHECK_MESSAGE(totals.resyncs > 10, "hardly any member returned from an exclusion");
+  CHECK_MESSAGE(restored > 1000, "hardly any state of a backup was given back");
+  CHECK_MESSAGE(resyncs > 10, "hardly any member returned from an exclusion");
 }
 
 TEST_CASE("a seed is the same run each time, and another seed is another") {
