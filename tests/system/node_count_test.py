@@ -100,7 +100,8 @@ class NodeCount(harness.SystemTest):
 
     def test_a_higher_count_refuses_no_key_and_joins_only_with_memory_for_the_move(self) -> None:
         a = self.machine("a", 1, node__per_machine=512, cluster__replicas=1).start("ready:")
-        capacity = int(re.search(r"^starling_index_capacity (\d+)", fetch(a, "/metrics")[1], re.MULTILINE)[1])
+        capacity = self.wait_until(
+            lambda: int(re.search(r"\nstarling_index_capacity (\d+)", fetch(a, "/metrics")[1])[1]))
         execute(program("kvbench"), "--nodes", "%s:%d" % a.client, "--workload", "load", "--closed",
                 "--keys", capacity * 6 // 10)
         a.settings["node.per_machine"] = "1024"  # the same memory for two

@@ -3,10 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
-#include <string>
 
 #include "health/observe/disk_watch.hpp"
+#include "ring/domains.hpp"
 
 namespace starling::admin {
 
@@ -27,11 +26,8 @@ std::uint64_t estimate_keys(const health::Roster& roster, Instant now) {
 /// Estimates the keys of one of a machine's `node_count` nodes, after the joins.
 std::uint64_t keys_of_joiner(const ring::Ring& ring, std::uint64_t keys, std::size_t joiners,
                              std::uint32_t node_count) {
-  std::set<std::string> machines;
-  for (const ring::Member& member : ring.members())
-    machines.insert(member.machine.empty() ? to_string(member.id) : member.machine);
   // Given enough machines, none holds two copies of a key.
-  const std::uint64_t most = machines.size() >= ring.replicas() ? keys / node_count : keys;
+  const std::uint64_t most = ring::machine_sizes(ring.members()).size() >= ring.replicas() ? keys / node_count : keys;
   return std::min(most, keys * ring.replicas() / (ring.members().size() + joiners));
 }
 
