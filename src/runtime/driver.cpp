@@ -139,6 +139,7 @@ void Driver::start() {
       ticking_.get(), [](uv_timer_t* timer) { static_cast<Driver*>(timer->data)->tick(); }, tick_period.count(),
       tick_period.count());
   next_tick_ = loop_.now() + tick_period;
+  update_usage(loop_.now());  // for the first request to join
   node_.start(loop_.now(), outbox_);
 }
 
