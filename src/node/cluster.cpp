@@ -147,6 +147,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   quorum_watch.poll(
       ring(), roster.impairments(now), [this](NodeId node) { return full_name_of(membership, node); }, out);
   if (!stranger()) votes.recover_votes(now, out);
+  votes.save_witnessed(out);
   voters.poll(view(now), out);
   if (conductor.has_orders()) reaches.ask(view(now), out);
   secret_rollover.poll(view(now), epochs, votes, out);

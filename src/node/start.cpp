@@ -119,7 +119,8 @@ void Start::begin(Rooms& rooms, Instant now, port::Outbox& out) const {
   if (!memory.unreadable.empty()) return rooms.halt(memory.unreadable, out);
   if (!seeds.empty()) rooms.membership.on_seeds(seeds, now, out);
   if (memory.ring) {
-    if (auto resumed = rooms.votes.resume(memory.vote, memory.incarnation); !resumed)
+    const BytesView witnessed = rooms.boot.record(topology::WitnessedVotes::record_name);
+    if (auto resumed = rooms.votes.resume(memory.vote, memory.incarnation, witnessed); !resumed)
       return rooms.halt(with_node_files("the vote on the next ring cannot be read: delete this node's files"), out);
     rooms.boot_id_check.start(*memory.ring, known_members(rooms.boot, *memory.cluster), seeds, now, out);
   } else if (!memory.pending_founding.empty()) {

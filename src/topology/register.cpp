@@ -1,13 +1,12 @@
 #include "topology/register.hpp"
 
-#include <algorithm>
-
 #include "base/ensure.hpp"
 #include "ring/change.hpp"
 
 namespace starling::topology {
 
-Result<> Register::resume(BytesView vote, BytesView incarnation) {
+Result<> Register::resume(BytesView vote, BytesView incarnation, BytesView witnessed) {
+  witnessed_.resume(witnessed);
   incarnation_.resume(incarnation);
   return acceptor_.resume(vote);
 }
@@ -66,21 +65,17 @@ void Register::set_frozen(bool frozen) {
 
 void Register::witness(NodeId peer, const wire::WitnessedVote& vote) {
   if (!ring_ || !ring_->policy().allows(ring::Feature::incarnations) || ring_->find(peer) == nullptr) return;
-  wire::WitnessedVote& last = witnessed_[peer];
-  if (vote.epoch > last.epoch) last = vote;
-  if (vote.epoch != last.epoch) return;
-  last.promised = std::max(last.promised, vote.promised);
-  last.accepted = std::max(last.accepted, vote.accepted);
+  if (peer != self_) witnessed_.add(peer, vote);
 }
 
-/// A proposer saves its ballot before it uses it, so our own promise is a witness that outlasts a restart.
+/// A proposer saves its ballot before it uses it, so our own promise is a witness too, and is durable at once.
 wire::WitnessedVote Register::last_vote_of(NodeId peer) const {
-  if (const auto found = witnessed_.find(peer); found != witnessed_.end()) return found->second;
+  const wire::WitnessedVote last = witnessed_.last_of(peer);
   const ring::Member* member = ring_->find(peer);
   if (!ring_->policy().allows(ring::Feature::incarnations) || !member ||
       acceptor_.promised().node != ballot_owner(peer, member->incarnation))
-    return {};
-  return {.epoch = {ring_->epoch().value + 1}, .promised = acceptor_.promised()};
+    return last;
+  return latest(last, {.epoch = {ring_->epoch().value + 1}, .promised = acceptor_.promised()});
 }
 
 /// Whether this is about the ring after ours. An older question is answered by the ring that settled it;
@@ -131,6 +126,7 @@ void Register::on_message(NodeId from, const wire::PaxosAccepted& message, Insta
 
 void Register::on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
   incarnation_.on_stored(ticket, answer.has_value());
+  witnessed_.on_stored(ticket, answer.has_value());
   pass_on(acceptor_.on_stored(ticket, answer), now, out);
 }
 

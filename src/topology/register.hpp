@@ -1,6 +1,5 @@
 #pragma once
 
-#include <map>
 #include <optional>
 
 #include "base/random.hpp"
@@ -9,6 +8,7 @@
 #include "topology/acceptor.hpp"
 #include "topology/change_tickets.hpp"
 #include "topology/proposer.hpp"
+#include "topology/witnessed_votes.hpp"
 
 namespace starling::topology {
 
@@ -29,8 +29,8 @@ class Register {
   Register(const Register&) = delete;
   Register& operator=(const Register&) = delete;
 
-  /// After a start, before on_ring(): the records of the acceptor and the incarnation, empty if there are none.
-  Result<> resume(BytesView vote, BytesView incarnation = {});
+  /// After a start, before on_ring(): the records of the acceptor, the incarnation and the witnessed votes, or empty.
+  Result<> resume(BytesView vote, BytesView incarnation = {}, BytesView witnessed = {});
   /// This node goes by `ring` now, durably: its epoch is decided, the next one is voted on.
   void on_ring(const ring::Ring& ring);
 
@@ -62,6 +62,8 @@ class Register {
   /// While frozen, the node neither proposes nor votes.
   void set_frozen(bool frozen);
 
+  /// Call it periodically.
+  void save_witnessed(port::Outbox& out) { witnessed_.save(*ring_, out); }
   wire::WitnessedVote last_vote_of(NodeId peer) const;
   bool has_forgotten(const wire::WitnessedVote& seen) const { return acceptor_.has_forgotten(seen); }
   /// The ring that a majority has accepted, once; perhaps another one than ours.
@@ -88,7 +90,7 @@ class Register {
   Acceptor acceptor_;
   Incarnation incarnation_{self_, tickets_};
   Proposer proposer_;
-  std::map<NodeId, wire::WitnessedVote> witnessed_;
+  WitnessedVotes witnessed_{tickets_};
   bool admitted_{true};
   bool superseded_{};
   bool frozen_{};

@@ -228,6 +228,31 @@ TEST_CASE("agreement: two rings stop all changes until the operator has chosen o
   }
 }
 
+TEST_CASE("agreement: a witness that has restarted still exposes forgotten votes on rings") {
+  for (const HostIndex proposer : {1, 2}) {
+    for (const bool is_rolled_back : {true, false}) {
+      CAPTURE(proposer);
+      CAPTURE(is_rolled_back);
+      AgreementScene scene;
+      for (const char* bucket : {"a", "b"}) REQUIRE(scene.change(proposer, bucket));
+      REQUIRE(scene.change(0, "c"));
+      scene.world.run_for(2s);
+      scene.world.host(2).kill();
+      REQUIRE(scene.change(0, "first"));
+      scene.world.host(0).kill();
+      if (!is_rolled_back) scene.snapshots[1] = scene.world.host(1).disk().copy();
+      scene.roll_back(1, false);
+      scene.world.run_for(5s);
+      scene.world.host(2).start();
+      scene.world.run_for(15s);
+      CHECK(scene.change(2, "second") == !is_rolled_back);
+      scene.start(0);
+      scene.world.run_for(30s);
+      for (HostIndex host = 0; host < 3; ++host) CHECK(scene.knows(host, "first"));
+    }
+  }
+}
+
 // The two running nodes are a majority, and neither has a trace of the removal.
 TEST_CASE("agreement: a removed user stays out after a rollback that nobody witnessed" * doctest::should_fail()) {
   AgreementScene scene;
