@@ -15,6 +15,7 @@ class FlapDetector {
  public:
   void on_connected(NodeId node) { connected_.insert(node); }
   void on_disconnected(NodeId node, Instant now);
+  bool is_connected(NodeId node) const { return connected_.contains(node); }
   /// Clears the history of a node that restarted.
   void forget(NodeId node) { lately_.erase(node); }
 

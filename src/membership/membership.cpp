@@ -262,7 +262,13 @@ void Membership::do_what_is_due(Instant now, port::Outbox& out) {
 }
 
 void Membership::judge(Instant now, port::Outbox& out) {
-  for (const NodeId suspect : view_.take_last_calls(now)) tell(view_.find(suspect)->peer, suspect, out);
+  for (const NodeId node : view_.take_last_calls(now)) {
+    const wire::MemberUpdate& suspect = *view_.find(node);
+    tell(suspect.peer, node, out);
+    // A few lost datagrams must not cost a working connection. An accuser's probe has already tried its connection.
+    if (breaks_.is_connected(node) && std::ranges::count(suspect.accusers, self().node) == 0)
+      out.send(node, wire::PushPull{.reply_wanted = true, .epoch = courier_.epoch(), .members = {suspect}});
+  }
   view_.bury_expired(now, out);
 }
 

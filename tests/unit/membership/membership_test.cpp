@@ -310,6 +310,22 @@ TEST_CASE("a stall of our own drops the verdict it would have brought, and makes
   }
 }
 
+TEST_CASE("before it follows another member's suspicion, a node asks the suspect over an open connection") {
+  const NodeId suspect = LoneMember::peer(0), accuser = LoneMember::peer(1);
+  auto accused = LoneMember::statement(suspect, MemberState::suspect);
+  accused.accusers = {accuser};
+  for (const bool is_connected : {true, false}) {
+    LoneMember member(2);
+    if (is_connected) member.room.on_connected(suspect, accused.peer);
+    member.say(accuser, wire::Gossip{}, {accused});
+    while (member.room.reachable(suspect)) member.run_answered_for(1s);
+    const auto is_question = [&](const auto& sent) {
+      return sent.first == suspect && sent.second.reply_wanted && sent.second.members == std::vector{accused};
+    };
+    CHECK(std::ranges::count_if(member.messages_with<wire::PushPull>(), is_question) == (is_connected ? 1 : 0));
+  }
+}
+
 TEST_CASE("a stall postpones the deaths that were near") {
   LoneMember member(3);
   auto accused = LoneMember::statement(LoneMember::peer(0), MemberState::suspect);
