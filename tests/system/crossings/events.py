@@ -451,10 +451,15 @@ def expect_unverified(cluster):
 @event
 def full_disk(column):
     """One disk is full during a round. Then all are: writes are refused, but reads, deletes and a backup work."""
+    def buckets_of(feature):
+        return map(cluster.bucket, {bucket for bucket, _, _ in cluster.truth.keys if feature.owns(bucket)})
+
     def refuses_writes(feature):
-        for name in {bucket for bucket, _, _ in cluster.truth.keys if feature.owns(bucket)}:
-            bucket = cluster.bucket(name)
-            expect(error_of(lambda: bucket.put("refused")), "DISK_FULL", f"a put into {name}")
+        for bucket in buckets_of(feature):
+            expect(error_of(lambda: bucket.put("refused")), "DISK_FULL", f"a put into {bucket.name}")
+
+    def takes_deletes(feature):
+        for bucket in buckets_of(feature):
             for key in bucket.keys("")[:1]:
                 bucket.delete(key, bucket.read(key))
             for key in bucket.keys("", "atomic")[:1]:
@@ -471,6 +476,8 @@ def full_disk(column):
     with column.cell(Items.name):
         inbox = Items.inbox(cluster)
         expect(error_of(lambda: inbox.put("refused")), "DISK_FULL", "a put of an item")
+    column.each_feature(takes_deletes)  # only now, because the space that they free lets writes resume
+    with column.cell(Items.name):
         inbox.delete_range("queue", "queuf")
     with column.cell(AtomicItems.name):
         AtomicItems.jobs(cluster).delete_range("queue", "queuf")
