@@ -29,6 +29,7 @@ enum class ErrorCode {
   connection_lost = 16,    ///< the other side is gone
   unauthenticated = 17,    ///< no valid login; for clients only, never sent between nodes
   position_expired = 18,   ///< a watch must start again; likewise
+  condition_failed = 19,   ///< the key is not as the request expects; only over HTTP
 };
 
 /// The protocol's word for a code: "NOT_FOUND".

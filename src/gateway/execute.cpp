@@ -57,18 +57,19 @@ class Write final : public Task::State {
       if (put_.precondition) {
         const std::string etag = etag_of(read->values);
         if (!put_.precondition->match_holds(etag))
-          return refuse(etag.empty() ? "there is no such key" : "the key has another value by now");
-        if (!put_.precondition->none_match_holds(etag)) return refuse("the key has such a value");
+          return refuse(etag.empty() ? "there is no such key" : "the key has another value by now", std::move(*read));
+        if (!put_.precondition->none_match_holds(etag)) return refuse("the key has such a value", std::move(*read));
       }
       if (!put_.context && task_.options().replace != true) put_.context = std::move(read->context);
       then();
     });
   }
 
-  void refuse(std::string_view why) {
+  void refuse(std::string_view why, port::GetReply current) {
     if (task_.options().retry_age_ms)
       return task_.fail({ErrorCode::in_doubt, fmt::format("{}, perhaps by an earlier attempt: read it", why)});
-    task_.finish(Conflict{{ErrorCode::invalid, fmt::format("{}: nothing was written", why)}});
+    task_.call().sign(task_.gateway().access.secret(), put_.key.bytes);
+    task_.finish(Conflict{{ErrorCode::invalid, fmt::format("{}: nothing was written", why)}, {}, std::move(current)});
   }
 
   void store_body() {

@@ -261,6 +261,7 @@ struct UploadList {
 struct Conflict {
   Error error;
   std::optional<std::uint64_t> offset{};  ///< of an upload: where it has to resume
+  std::optional<port::GetReply> current{};  ///< of a condition on a key: the state that has failed it
 };
 
 template <class... Replies>

@@ -119,7 +119,7 @@ void write_on_condition(Task& task, op::Put put) {
     if (state->applied || state->version == expected) return task.finish(write_reply(item, *state));
     const std::string fault =
         state->found() ? fmt::format("the item has version {}", state->version) : "there is no such item";
-    task.finish(Conflict{{ErrorCode::invalid, fault + ": nothing was written"}});
+    task.finish(Conflict{{ErrorCode::invalid, fault + ": nothing was written"}, {}, read_reply(item, *state)});
   };
   task.send(Purpose::client, *std::move(request), std::move(finish));
 }

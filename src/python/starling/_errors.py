@@ -36,6 +36,7 @@ ERROR_KINDS = {
     "CONNECTION_LOST": ErrorKind(17, retryable=True, may_have_happened=True, advice="check that a node runs there"),
     "UNAUTHENTICATED": ErrorKind(18, advice="check the login file, which login= or STARLING_LOGIN names"),
     "POSITION_EXPIRED": ErrorKind(19, advice="follow() and mirror() start again by themselves"),
+    "CONDITION_FAILED": ErrorKind(20),
 }
 _UNKNOWN = ErrorKind(0)
 
