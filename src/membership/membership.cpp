@@ -65,6 +65,11 @@ void Membership::introduce_ourselves(port::Outbox& out, bool founding) const {
   }
 }
 
+void Membership::set_http(std::string address) {
+  ensure(!is_started(), "a node has one HTTP address for each boot");
+  view_.set_http(std::move(address));
+}
+
 void Membership::move_to(Address peer, Address client, Instant now, port::Outbox& out) {
   if (view_.self().has_left()) return;
   view_.move_to(peer, client);

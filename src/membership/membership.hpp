@@ -42,6 +42,8 @@ class Membership final : public port::Peers {
   /// The founders of a large cluster use datagrams, or every pair would connect at the same moment. `founding` also
   /// promises that all have ring::Feature::datagram_introductions.
   void introduce_ourselves(port::Outbox& out, bool founding = false) const;
+  /// Sets this node's MemberUpdate::http, before start().
+  void set_http(std::string address);
   /// Announces new addresses of this node.
   void move_to(Address peer, Address client, Instant now, port::Outbox& out);
   /// Tells everybody that we go. We still answer until the node stops.

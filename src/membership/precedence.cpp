@@ -27,11 +27,13 @@ bool are_same_words(const MemberUpdate& a, const MemberUpdate& b) {
 /// What a member runs, and where, stays the same for one boot. Members of an older release do not pass it on.
 bool learn_release(MemberUpdate& held, const MemberUpdate& said) {
   if (said.generation != held.generation || said.nonce != held.nonce) return false;
-  if (std::tie(said.speaks, said.release, said.machine) <= std::tie(held.speaks, held.release, held.machine))
+  if (std::tie(said.speaks, said.release, said.machine, said.http) <=
+      std::tie(held.speaks, held.release, held.machine, held.http))
     return false;
   held.speaks = said.speaks;
   held.release = said.release;
   held.machine = said.machine;
+  held.http = said.http;
   return true;
 }
 
@@ -39,7 +41,8 @@ bool learn_release(MemberUpdate& held, const MemberUpdate& said) {
 
 bool is_well_formed(const MemberUpdate& said) {
   return said.node && said.name.size() <= name_bytes_max && said.zone.size() <= zone_bytes_max &&
-         said.release.size() <= release_bytes_max && said.machine.size() <= ring::machine_bytes_max && said.speaks > 0;
+         said.release.size() <= release_bytes_max && said.machine.size() <= ring::machine_bytes_max &&
+         said.http.size() <= http_bytes_max && said.speaks > 0;
 }
 
 MemberUpdate canonical(MemberUpdate said) {

@@ -63,6 +63,11 @@ void Self::move_to(Address peer, Address client) {
   answer(statement_.incarnation);
 }
 
+void Self::set_http(std::string address) {
+  statement_.http = std::move(address);
+  ensure(is_well_formed(statement_), "our own HTTP address is longer than others accept");
+}
+
 void Self::leave() { statement_.state = MemberState::left; }
 
 /// At the last incarnation only a new generation is above it.

@@ -32,6 +32,7 @@ class Self {
   void leave();
   /// Changes the addresses, and raises the incarnation so that they replace the old ones everywhere.
   void move_to(Address peer, Address client);
+  void set_http(std::string address);
 
   const wire::MemberUpdate& statement() const { return statement_; }
   NodeId id() const { return statement_.node; }

@@ -40,6 +40,7 @@ class View {
   void announce_ourselves() { news_.enqueue(self_.id()); }
   void leave();
   void move_to(Address peer, Address client) { self_.move_to(peer, client); }
+  void set_http(std::string address) { self_.set_http(std::move(address)); }
 
   void feel_worse(port::Outbox& out);
   void feel_better(port::Outbox& out);

@@ -156,6 +156,8 @@ bool Node::is_in_touch_with(const Address& peer) const {
   return found && (reachable > 1 || ring->members().size() == 1);
 }
 
+void Node::announce_http(std::string address) { rooms_->membership.set_http(std::move(address)); }
+
 std::string Node::name_of(NodeId node) const {
   const auto* known = node == rooms_->boot.node ? nullptr : rooms_->membership.find(node);
   return known ? known->name : std::string();

@@ -37,6 +37,8 @@ class Node {
   Node(Config config, storage::BootRecord boot, Random random, port::SecretSource secrets);
   ~Node();
 
+  /// Sets the HTTP address that gossip announces. Call it before start(), once the port is bound.
+  void announce_http(std::string address);
   /// Once, before the first step: arms the first timers.
   void start(Instant now, port::Outbox& out);
   /// Steps through events that are ready at one instant, in order, and takes their contents.

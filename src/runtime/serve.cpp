@@ -151,19 +151,21 @@ void report_endpoints(const Endpoints& endpoints, const Launch* launch, Log& log
 gateway::http::Settings http_settings(const Settings& settings) {
   std::vector<std::string> own_names = endpoint_host_names(settings);
   own_names.push_back(this_host());
+  if (!settings.announce.http.empty()) own_names.push_back(settings.announce.http);
   own_names.insert(own_names.end(), settings.http.allowed_hosts.begin(), settings.http.allowed_hosts.end());
   return {.hosts = std::move(own_names), .smaller_stores = settings.http.smaller_stores};
 }
 
 /// Several nodes may share a machine, and none of them has asked for the standard port.
-Result<> listen_http(const Settings& settings, const Endpoints& endpoints, Driver& driver, Log& log) {
-  if (!endpoints.http) return {};
+/// Returns whether the node serves HTTP.
+Result<bool> listen_http(const Settings& settings, const Endpoints& endpoints, Driver& driver, Log& log) {
+  if (!endpoints.http) return false;
   auto listening = driver.listen_http(endpoints.http, http_settings(settings));
-  if (!listening && settings.listen.http != Settings{}.listen.http) return listening;
+  if (!listening && settings.listen.http != Settings{}.listen.http) return std::unexpected(listening.error());
   log.info(listening
                ? fmt::format("serves HTTP on {}", to_string(endpoints.http))
                : fmt::format("serves no HTTP: {} is taken, and listen.http names no other", to_string(endpoints.http)));
-  return {};
+  return listening.has_value();
 }
 
 /// While the node lives, the log calls others by their names.
@@ -205,8 +207,10 @@ Result<> run(const FromOperator& given, const Endpoints& endpoints, ShardLane& l
   driver.set_limits(settings);
   if (auto listening = driver.listen(endpoints.peer.listens, endpoints.client.listens); !listening)
     return std::unexpected(std::move(listening.error()));
-  if (auto listening = listen_http(settings, endpoints, driver, log); !listening)
-    return std::unexpected(std::move(listening.error()));
+  const auto serves_http = listen_http(settings, endpoints, driver, log);
+  if (!serves_http) return std::unexpected(serves_http.error());
+  const Address& http = given.launch != nullptr ? given.launch->http.address : endpoints.http;
+  if (*serves_http) node.announce_http(announced_http(settings, endpoints, http));
   if (auto listening = driver.update_text_port(endpoints.text); !listening)
     return std::unexpected(std::move(listening.error()));
   const gateway::redis::Settings redis{settings.redis.multi_per_key, settings.redis.pipeline_per_key};

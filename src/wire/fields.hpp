@@ -180,7 +180,7 @@ auto fields(Of<LineageReply> auto& m) {
 
 auto fields(Of<MemberUpdate> auto& m) {
   return list(m.node, m.generation, m.nonce, m.incarnation, m.state, m.accusers, m.name, m.zone, m.weight, m.peer,
-              m.client, since(2, m.speaks), since(2, m.release), since(4, m.machine));
+              m.client, since(2, m.speaks), since(2, m.release), since(4, m.machine), since(6, m.http));
 }
 constexpr MessageKind kind(Type<Ping>) { return {0, "ping"}; }
 auto fields(Of<Ping> auto& m) { return std::tie(m.sequence, m.target); }

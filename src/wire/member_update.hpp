@@ -28,6 +28,8 @@ struct MemberUpdate {
   Version speaks{oldest_version};  ///< the newest version of the peer protocol that it knows, as far as was heard
   std::string release;             ///< of the program that it runs; empty: one that does not say it
   std::string machine{};
+  /// HOST:PORT of its HTTP API; empty for none. A wildcard stands for the host of `client` or `peer`, which can change.
+  std::string http{};
   friend bool operator==(const MemberUpdate&, const MemberUpdate&) = default;
 };
 

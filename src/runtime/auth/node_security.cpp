@@ -8,6 +8,7 @@
 
 #include "base/address_kind.hpp"
 #include "runtime/auth/secured_mark.hpp"
+#include "base/host_port.hpp"
 
 namespace starling::runtime {
 
@@ -22,6 +23,7 @@ std::vector<std::string> certified_hosts(const Settings& settings, const Endpoin
   std::vector<std::string> hosts = endpoint_host_names(settings);
   hosts.push_back(std::move(host));
   std::ranges::copy(settings.http.allowed_hosts, std::back_inserter(hosts));
+  if (const auto http = parse_host_port(settings.announce.http)) hosts.push_back(http->host);
   for (const Address& address : {endpoints.client.announced, endpoints.client.listens, endpoints.peer.announced,
                                  endpoints.http, endpoints.redis}) {
     if (!address || is_wildcard(address)) continue;

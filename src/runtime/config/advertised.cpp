@@ -163,7 +163,8 @@ Result<> check_endpoints(const Settings& settings) {
   }
 
   for (const auto& [key, text] :
-       {std::pair{"announce.client", settings.announce.client}, std::pair{"announce.peer", settings.announce.peer}}) {
+       {std::pair{"announce.client", settings.announce.client}, std::pair{"announce.peer", settings.announce.peer},
+        std::pair{"announce.http", settings.announce.http}}) {
     if (text.empty()) continue;
     const auto configured = parse_configured(key, text);
     if (!configured) return std::unexpected(configured.error());
@@ -237,6 +238,20 @@ Result<Endpoints> follow_endpoints(Endpoints current, const Settings& settings, 
   follow(current.peer, next->peer);
   follow(current.client, next->client);
   return current;
+}
+
+std::string announced_http(const Settings& settings, const Endpoints& endpoints, const Address& listens) {
+  if (const auto given = parse_configured("", settings.announce.http)) {
+    if (!given->name.empty()) return fmt::format("{}:{}", given->name, given->address.port);
+    // Discovery hides another host's 127.0.0.1. This one is meant for clients, like a container's published port.
+    const bool is_published = host_of(given->address) == "127.0.0.1";
+    return is_published ? fmt::format("localhost:{}", given->address.port) : to_string(given->address);
+  }
+  const Endpoint& known = endpoints.client.inferred && settings.announce.client.empty() ? endpoints.peer : endpoints.client;
+  const auto host = parse_configured("", is_wildcard(listens) ? known.configured : settings.listen.http);
+  if (!host || host->name.empty() || is_loopback(is_wildcard(listens) ? known.announced : listens))
+    return to_string(listens);
+  return fmt::format("{}:{}", host->name, listens.port);
 }
 
 std::vector<std::string> effective_seeds(const Settings& settings, const Endpoint& peer) {

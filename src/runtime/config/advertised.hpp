@@ -41,6 +41,9 @@ Result<Endpoints> resolve_endpoints(const Settings& settings, const Hosts& hosts
 /// listener's name has moved away from an address that the machine no longer has.
 Result<Endpoints> follow_endpoints(Endpoints current, const Settings& settings, const Hosts& hosts,
                                    std::span<const Address> own);
+/// Returns the wire::MemberUpdate::http of a node that serves HTTP at `listens`. Keeps host names, because an
+/// operator's certificate may list no IP address.
+std::string announced_http(const Settings& settings, const Endpoints& endpoints, const Address& listens);
 /// Returns the seeds with the node's own name replaced by its announced address, if that name resolves to loopback.
 std::vector<std::string> effective_seeds(const Settings& settings, const Endpoint& peer);
 

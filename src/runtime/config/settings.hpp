@@ -63,6 +63,7 @@ struct Settings {
   struct {
     std::string client;  ///< where others reach what is listened on; empty: there
     std::string peer;
+    std::string http;
   } announce;
   struct {
     node::InitMode init = node::InitMode::automatic;

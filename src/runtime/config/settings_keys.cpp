@@ -112,6 +112,11 @@ std::vector<Key> address_keys() {
           "The address that other nodes connect to. If unset, listen.peer; for 0.0.0.0, the machine's address if it "
           "has only one.",
           "db-1.example:4702"),
+      key(
+          "announce.http", AddressForm(4703), [](auto& s) -> auto& { return s.announce.http; },
+          "The address that HTTP clients discover. If unset, listen.http; for 0.0.0.0, with the host of "
+          "announce.client.",
+          "db-1.example:4703"),
   };
 }
 

@@ -226,3 +226,25 @@ TEST_CASE("a listener that is bound by name keeps its address for as long as the
   machine.own = {ip("172.17.0.3")};
   CHECK(!follow());
 }
+
+TEST_CASE("the announced HTTP address keeps the names that clients know") {
+  Machine machine;
+  const auto announced = [&](const char* listen) {
+    machine.settings.listen.http = listen;
+    return announced_http(machine.settings, machine.find(), machine.find().http);
+  };
+  CHECK(announced("0.0.0.0:80") == "0.0.0.0:80");
+  machine.settings.announce.peer = "db-1.example:4702";
+  CHECK(announced("0.0.0.0:80") == "db-1.example:80");
+  CHECK(announced("172.17.0.2:80") == "172.17.0.2:80");
+  CHECK(announced("localhost:80") == "127.0.0.1:80");
+  CHECK(announced("[::1]:80") == "[::1]:80");
+  machine.settings.announce.client = "198.51.100.1:4701";
+  CHECK(announced("0.0.0.0:80") == "0.0.0.0:80");
+  machine.settings.announce.http = "unresolved.example:8080";
+  CHECK(announced("0.0.0.0:80") == "unresolved.example:8080");
+  machine.settings.announce.http = "127.0.0.1:8080";
+  CHECK(announced("0.0.0.0:80") == "localhost:8080");
+  machine.settings.announce.http = "0.0.0.0:8080";
+  CHECK(machine.error().contains("announce.http"));
+}
