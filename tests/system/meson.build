@@ -36,7 +36,7 @@ foreach priority, subjects : {
         'backup_increments', 'backup_items',
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
         'credentials', 'data_commands', 'data_model', 'develop_guides', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
-        'http_data_model', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
+        'http_data_model', 'http_v2', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
         'local_cluster', 'log_engine', 'lost_state', 'manual', 'metrics', 'migrating', 'moving', 'node_count', 'one_node', 'openapi',
         'operator', 'other_kind', 'peer_security', 'placement', 'ports', 'proxy', 'python', 'python_collections',
         'python_interruption', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import', 'redis_types',

@@ -57,6 +57,7 @@ std::span<const Handler> node_handlers() {
       {protocol::method("hello"), decode_hello, pack_greeting},
       {protocol::method("cluster.members"), decode_direct<port::MembersRequest>},
       {protocol::method("cluster.ring"), decode_direct<port::RingRequest>},
+      {protocol::method("cluster.http_members"), decode_direct<port::RingRequest>},
       {protocol::method("cluster.status"), decode_direct<port::StatusRequest>},
       {protocol::method("node.info"), decode_direct<port::InfoRequest>},
       {protocol::method("node.stats"), decode_direct<port::StatsRequest>},
