@@ -35,11 +35,12 @@ enum class Format : std::uint8_t {
   batch_delete,  ///< JSON items with keys and contexts
   pairs,         ///< arrays of {"encoding", "data"}
   json,          ///< the method's parameters and result as JSON objects; a GET also takes a query
-  result,        ///< parameters in the address, and the result as JSON; 404 if its `found` is false
+  result,        ///< parameters in the address, and the result as JSON; in /v1, 404 if its `found` is false
   probe,
   metrics,
   page,
   openapi,
+  members,
 };
 
 struct Route {
@@ -48,7 +49,23 @@ struct Route {
   Format format{};
   const Option* extra{};  ///< is in this route's query under its own name, although it has no Option::http
   bool smaller_store{};   ///< subject to http.smaller_stores; a put replaces the key's values
+  std::string_view result{};  ///< in /v2: the document of its answer, or of each item of a batch
+
+  /// Returns whether it answers with the documents of gateway/http/json/entries.hpp.
+  constexpr bool is_v2() const { return path.starts_with("/v2/"); }
 };
+
+/// Returns a route that answers with the document `result`.
+constexpr Route answering(std::string_view result, Route route) {
+  route.result = result;
+  return route;
+}
+
+// clang-format off
+inline constexpr Option key_in_query{.name = "key", .type = Type::bytes, .since = "0.6.0",
+    .help = "The key, if the path has a hyphen in its place. Most clients cannot send the keys . and .. in a path",
+    .http = "key"};
+// clang-format on
 
 /// One row of the method table.
 struct Method {
@@ -62,7 +79,7 @@ struct Method {
   List<const Option*, parameters_max> parameters{};
   Options options{};
   std::string_view result{};  ///< its type in protocol/results
-  List<Route, 3> routes{};
+  List<Route, 4> routes{};
   std::string_view text_verb{};  ///< its command on the text port
   bool strict{};                 ///< refuses unknown options, which the methods of the first releases ignore
   bool rpc = true;               ///< callable by name over MessagePack-RPC
@@ -111,6 +128,7 @@ void for_each_in_query(const Method& method, const Route& route, const auto& vis
   for (const Option* option : method.options)
     if (!option->http.empty() && !method.parameters.contains(option)) visit(QueryParameter{option->http, option});
   if (route.extra != nullptr) visit(QueryParameter{route.extra->name, route.extra});
+  if (route.is_v2() && route.path.ends_with("{key}")) visit(QueryParameter{key_in_query.http, &key_in_query});
 }
 
 }  // namespace starling::protocol

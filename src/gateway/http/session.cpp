@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "base/release.hpp"
-#include "gateway/http/json/documents.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/authorization.hpp"
 #include "gateway/http/routing/parameters.hpp"
@@ -32,16 +31,16 @@ Response unwanted_body(const Request& request, const Endpoint& endpoint) {
                                                          request.verb, endpoint.route->path)});
 }
 
-Response conflict_response(const Conflict& conflict) {
-  if (!conflict.offset) return error_response(412, conflict.error);
-  return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));
+Response value_too_large(std::string_view what, const Endpoint& endpoint) {
+  return error_response(413, {ErrorCode::invalid, fmt::format("{} has at most 1 MiB: store larger ones at {}/kv", what,
+                                                              endpoint.route->is_v2() ? "/v2" : "/v1")});
 }
 
-/// Adds Call::other_kind to a response that found no key, whose body is a JSON object.
+/// Adds Call::other_kind to a response that found no key, whose body is a JSON object. The documents of /v2 have it.
 void add_other_kind(Response& response, std::string_view kind) {
   Bytes& body = std::get<Bytes>(response.body.front());
   Json json = Json::parse(body);
-  json.update(json_of<documents::OtherKind>(kind));
+  json["other_kind"] = kind;
   body = to_text(json) + "\n";
   response.fields.push_back({"Starling-Other-Kind", std::string(kind)});
 }
@@ -137,10 +136,10 @@ void Session::on_body() {
   if (now_.body == Codec::Body::document && now_.endpoint.route->format == Format::atomic &&
       size > wire::atomic_value_bytes_max)
     return respond(
-        error_response(413, {ErrorCode::invalid, "an atomic value has at most 1 MiB: store larger ones at /v1/kv"}));
+        value_too_large("an atomic value", now_.endpoint));
   if (size > protocol::item_value.max && now_.endpoint.method->has(protocol::item_value))
     return respond(
-        error_response(413, {ErrorCode::invalid, "an item's value has at most 1 MiB: store larger ones at /v1/kv"}));
+        value_too_large("an item's value", now_.endpoint));
   if (now_.body == Codec::Body::document && size > value_bytes_max)
     return respond(error_response(
         413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));
@@ -183,10 +182,10 @@ void Session::on_result(const Call& call, Outcome&& outcome) {
   if (std::exchange(now_.downloading, false))
     return failure != nullptr ? respond(error_response(failure->error)) : send_more();
   if (failure != nullptr) return respond(now_.codec->encode_failure(*failure));
-  if (const auto* conflict = std::get_if<Conflict>(&outcome)) return respond(conflict_response(*conflict));
+  if (const auto* conflict = std::get_if<Conflict>(&outcome)) return respond(now_.codec->encode_conflict(call, *conflict));
   now_.operation.options = call.options;
   Response response = now_.codec->encode(call, std::move(outcome));
-  if (!call.other_kind.empty()) add_other_kind(response, call.other_kind);
+  if (!call.other_kind.empty() && now_.endpoint.route->result.empty()) add_other_kind(response, call.other_kind);
   for (Piece& piece : response.body)
     if (auto* read = std::get_if<op::Read>(&piece)) read->signature = call.signer().sign(read->value);
   respond(std::move(response));

@@ -33,6 +33,8 @@ struct Flag {};
 struct Number {};
 /// A signed integer of 64 bits.
 struct Integer {};
+/// A signed integer of 64 bits as a decimal string, because JavaScript rounds numbers beyond 2^53.
+struct Decimal {};
 /// An unsigned integer of 64 bits.
 struct Hash {};
 /// A number of milliseconds.

@@ -4,7 +4,9 @@
 #include <string>
 
 #include "gateway/http/codecs/codec.hpp"
+#include "gateway/http/codecs/entries.hpp"
 #include "gateway/http/codecs/representation.hpp"
+#include "gateway/http/json/entries.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
 #include "gateway/results/keys.hpp"
@@ -22,7 +24,8 @@ class AtomicCodec final : public Codec {
     wire::AtomicOperation& atomic = std::get<op::Atomic>(operation.action).operation;
     kind_ = atomic.kind;
     queues_ = atomic.queue_ms != 0;
-    if (kind_ != Kind::get && (request_.has("if-match") || request_.has("if-none-match"))) {
+    expects_value_ = atomic.if_value;
+    if (kind_ != Kind::get && is_conditional(request_)) {
       const auto version = read_precondition(request_).expected_version();
       if (!version) return std::unexpected(version.error());
       expected_ = atomic.if_version = *version;
@@ -37,26 +40,45 @@ class AtomicCodec final : public Codec {
 
   Response encode(const Call& call, Outcome&& outcome) override {
     auto& reply = std::get<port::AtomicReply>(outcome);
-    if (kind_ == Kind::get) return represent(request_, std::move(reply));
+    if (kind_ == Kind::get) return is_v2() ? entry_response(request_, call, reply) : represent(request_, std::move(reply));
     if (kind_ == Kind::add && !reply.applied) return error_response(counter_of(reply).error());
-    const Json result = json_of_result(call, outcome);
-    if (reply.applied || !expected_ || expected_ == reply.version)
-      return with_version(json_response(200, result), reply);
-    const std::string fault = !reply.found()   ? "there is no such key"
-                              : expected_ == 0 ? "the key exists"
-                                               : "the key has another version by now";
-    const char* effect = queues_ ? ": the value waits in its queue, unless it is the key's" : ": nothing was written";
-    Json refusal = json_of_error({ErrorCode::invalid, fault + effect}, {});
-    refusal.update(result);
-    if (shows_collection(reply)) starling::redis::add_value(refusal, reply.type, reply.value);
-    return with_version(json_response(412, refusal), reply);
+    return is_v2() ? encode_v2_write(call, reply) : encode_v1_write(json_of_result(call, outcome), reply);
   }
 
  private:
   using Kind = wire::AtomicOperation::Kind;
 
+  Response encode_v1_write(const Json& result, const port::AtomicReply& reply) const {
+    if (!has_other_version(reply)) return with_version(json_response(200, result), reply);
+    Json refusal = json_of_error({ErrorCode::invalid, version_message(reply)}, {});
+    refusal.update(result);
+    if (shows_collection(reply)) starling::redis::add_value(refusal, reply.type, reply.value);
+    return with_version(json_response(412, refusal), reply);
+  }
+
+  Response encode_v2_write(const Call& call, const port::AtomicReply& reply) const {
+    if (has_other_version(reply)) return condition_response(version_message(reply), call, reply);
+    if (expects_value_ && !reply.applied)
+      return condition_response("the key does not have this value: it was not deleted", call, reply);
+    JsonText json = kind_ == Kind::add ? json_of<documents::Sum>(counter_of(reply).value(), reply)
+                                       : json_of<documents::AtomicEntryWritten>(reply, call.other_kind);
+    return with_etag(json_response(200, std::move(json)), entity_tag(reply));
+  }
+
+  bool has_other_version(const port::AtomicReply& reply) const {
+    return !reply.applied && expected_ && expected_ != reply.version;
+  }
+
+  std::string version_message(const port::AtomicReply& reply) const {
+    const std::string fault = !reply.found()   ? "there is no such key"
+                              : expected_ == 0 ? "the key exists"
+                                               : "the key has another version by now";
+    return fault + (queues_ ? ": the value waits in its queue, unless it is the key's" : ": nothing was written");
+  }
+
   Kind kind_{};
   bool queues_{};
+  bool expects_value_{};
   std::optional<std::uint64_t> expected_;
 };
 

@@ -9,7 +9,7 @@
 #include "gateway/handlers/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/batch_items.hpp"
-#include "gateway/http/json/documents.hpp"
+#include "gateway/http/json/entries.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/syntax/fields.hpp"
 
@@ -49,6 +49,7 @@ op::Put put_of(const ring::Key& key, BatchItem& item, std::size_t index) {
               .content_type = item.content_types[index],
               .sibling = item.values.size() > 1};
   if (!item.ttls_ms.empty()) put.ttl_ms = item.ttls_ms[index];
+  if (item.own_ttls_ms.contains(index)) put.ttl_ms = item.own_ttls_ms.at(index);
   if (!item.expires_ms.empty()) {
     put.ttl_ms = 0;
     put.expires = item.expires_ms[index];
@@ -63,7 +64,7 @@ class BatchCodec final : public Codec {
   Result<Body> decode_head(Operation&) override { return Body::document; }
 
   Result<> decode_body(Operation& operation, Bytes body) override {
-    auto batch = read_batch_items(body);
+    auto batch = read_batch_items(body, is_v2());
     if (!batch) return std::unexpected(batch.error());
     replaces_ = operation.options.replace == true;
     lines_ = wants_lines(request_, batch->are_lines);
@@ -79,14 +80,7 @@ class BatchCodec final : public Codec {
     Item& item = items_[owners_[index]];
     if (item.partial) outcome = combine(*std::move(item.partial), std::move(outcome));
     if (--item.missing > 0) return void(item.partial = std::move(outcome));
-    Json json;
-    if (const auto* failure = std::get_if<port::Failure>(&outcome))
-      json = json_of<documents::BatchFailure>(item, *failure);
-    else if (const auto* read = std::get_if<port::GetReply>(&outcome))
-      json = json_of<documents::BatchRead>(item, ReadView(*read, call.signer()), call.other_kind);
-    else
-      json = json_of<documents::BatchWritten>(item, WrittenView{std::get<port::PutReply>(outcome)}, call.other_kind);
-    item.text = to_text(json) + (lines_ ? "\n" : &item == &items_.back() ? "" : ",");
+    item.text = json_of_item(call, item, outcome).text + (lines_ ? "\n" : &item == &items_.back() ? "" : ",");
     item.text.shrink_to_fit();
     gathered_bytes_ += item.text.size();
   }
@@ -107,6 +101,17 @@ class BatchCodec final : public Codec {
     Bytes text{};
   };
 
+  JsonText json_of_item(const Call& call, const Item& item, const Outcome& outcome) const {
+    if (const auto* failure = std::get_if<port::Failure>(&outcome))
+      return json_of<documents::BatchFailure>(item, *failure);
+    if (const auto* read = std::get_if<port::GetReply>(&outcome))
+      return is_v2() ? json_of<documents::BatchEntry>(item, EntryView::of(call, *read))
+                     : json_of<documents::BatchRead>(item, ReadView(*read, call.signer()), call.other_kind);
+    const auto& written = std::get<port::PutReply>(outcome);
+    return is_v2() ? json_of<documents::BatchEntryWritten>(item, WrittenView{written, call.other_kind})
+                   : json_of<documents::BatchWritten>(item, WrittenView{written}, call.other_kind);
+  }
+
   /// Returns the key, unless its names are invalid or a value is too large for its kind.
   Result<ring::Key> checked_key(const BatchItem& item) const {
     const BytesView bucket = item.bucket ? *item.bucket : bucket_;
@@ -126,6 +131,8 @@ class BatchCodec final : public Codec {
       batch.items.emplace_back(op::Get{*key});
     else if (endpoint_.route->format == Format::batch_delete)
       batch.items.emplace_back(op::Put{.key = *key, .context = item.context, .tombstone = true});
+    else if (item.has_large_value)
+      return fail(ErrorCode::invalid, "a batch cannot write a large value: GET its path, and PUT the bytes");
     else if (item.values.empty())
       return fail(ErrorCode::invalid, "there is no value");
     else if (replaces_ && item.context)

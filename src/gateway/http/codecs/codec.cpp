@@ -1,11 +1,18 @@
 #include "gateway/http/codecs/codec.hpp"
 
 #include "gateway/handlers/answer.hpp"
+#include "gateway/http/codecs/entries.hpp"
 #include "gateway/http/json/errors.hpp"
 
 namespace starling::gateway::http {
 
 Response Codec::encode_failure(const port::Failure& failure) { return error_response(failure.error, failure.acked); }
+
+Response Codec::encode_conflict(const Call& call, const Conflict& conflict) const {
+  if (is_v2() && conflict.current) return condition_response(conflict.error.message, call, *conflict.current);
+  if (!conflict.offset) return error_response(412, conflict.error);
+  return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));
+}
 
 Json json_of_result(const Call& call, const Outcome& outcome) {
   Bytes packed;
@@ -27,6 +34,7 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
     case Format::result:
     case Format::json: return json_codec(request, endpoint);
     case Format::metrics: return metrics_codec(request, endpoint);
+    case Format::members: return members_codec(request, endpoint);
     case Format::probe:
     case Format::page:
     case Format::openapi: break;

@@ -29,11 +29,14 @@ class Codec {
   /// Encodes a result that is neither a failure nor a conflict.
   virtual Response encode(const Call& call, Outcome&& outcome) = 0;
   virtual Response encode_failure(const port::Failure& failure);
+  Response encode_conflict(const Call& call, const Conflict& conflict) const;
 
   /// Returns the size of the encoded parts.
   std::size_t gathered_bytes() const { return gathered_bytes_; }
 
  protected:
+  bool is_v2() const { return endpoint_.route->is_v2(); }
+
   const Request& request_;
   const Endpoint& endpoint_;
   std::size_t gathered_bytes_ = 0;
@@ -47,6 +50,6 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
 
 using MakeCodec = std::unique_ptr<Codec>(const Request&, const Endpoint&);
 MakeCodec value_codec, atomic_codec, listing_codec, upload_codec, batch_codec, pairs_codec, json_codec, document_codec,
-    metrics_codec;
+    metrics_codec, members_codec;
 
 }  // namespace starling::gateway::http

@@ -64,7 +64,7 @@ class JsonCodec final : public Codec {
 
   Response encode(const Call& call, Outcome&& outcome) override {
     const Json result = json_of_result(call, outcome);
-    if (result.contains("found") && result["found"] == false)
+    if (!is_v2() && result.contains("found") && result["found"] == false)
       return error_response({ErrorCode::not_found, "there is no such key"});
     return json_response(200, result);
   }

@@ -20,12 +20,12 @@
 
 namespace starling::gateway::http {
 
-Json documents::json_as(Encoded, BytesView bytes) {
+void documents::write_as(JsonText& out, Encoded, BytesView bytes) {
   const auto is_control = [](unsigned char byte) {
     return (byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r') || byte == 0x7f;
   };
   const bool is_binary = !is_utf8(bytes) || std::ranges::any_of(bytes, is_control);
-  return json_of<Encoded>(is_binary, is_binary ? BytesView(to_base64(bytes)) : bytes);
+  write_object<Encoded>(out, is_binary, is_binary ? BytesView(to_base64(bytes)) : bytes);
 }
 
 namespace {
@@ -132,7 +132,7 @@ class FetchCodec final : public PairsCodec {
     if (const auto* page = std::get_if<port::ScanReply>(&outcome)) {
       texts_.emplace_back();
       for (const auto& item : page->items)
-        add_values(texts_.back(), json_as(documents::Encoded(), BytesView(item.key)), item.values,
+        add_values(texts_.back(), BytesView(item.key), item.values,
                    call.signer(item.key));
       return;
     }
@@ -172,7 +172,7 @@ class FetchCodec final : public PairsCodec {
   }
 
   /// Shows a large value as null, which these clients understand, with its address beside it.
-  void add_values(Bytes& text, const Json& key, const std::vector<Bytes>& values, const large::Signer& signer) {
+  void add_values(Bytes& text, const auto& key, const std::vector<Bytes>& values, const large::Signer& signer) {
     for (const Bytes& stored : values) {
       const auto view = view_if_large(stored, signer);
       if (view) complete_ = false;
@@ -181,8 +181,8 @@ class FetchCodec final : public PairsCodec {
     }
   }
 
-  void add_pair(Bytes& text, const Json& pair) {
-    const Bytes encoded = to_text(pair) + ",";
+  void add_pair(Bytes& text, const JsonText& pair) {
+    const Bytes encoded = pair.text + ",";
     text += encoded;
     gathered_bytes_ += encoded.size();
   }

@@ -87,7 +87,7 @@ Response multipart(std::vector<Bytes> values, std::string boundary) {
 std::optional<Response> check_precondition(const Request& request, std::string_view etag) {
   const Precondition precondition = read_precondition(request);
   if (!precondition.match_holds(etag))
-    return error_response(412, {ErrorCode::invalid, "the key has another value by now"});
+    return error_response(412, {ErrorCode::invalid, value_has_changed});
   if (!precondition.none_match_holds(etag)) return Response(304);
   return std::nullopt;
 }
@@ -138,8 +138,7 @@ void add_ttl_header(Response& response, std::uint64_t ttl_ms) {
 
 /// Lets caches keep a value only if they revalidate it, and browsers show it but never run it.
 Response with_value_headers(Response response, const std::string& etag) {
-  if (!etag.empty()) response.fields.push_back({"ETag", etag});
-  return std::move(response)
+  return with_etag(std::move(response), etag)
       .with("Content-Security-Policy", "default-src 'none'; sandbox")
       .with("Cache-Control", "no-cache");
 }
@@ -147,7 +146,7 @@ Response with_value_headers(Response response, const std::string& etag) {
 }  // namespace
 
 Response represent(const Request& request, port::GetReply reply, bool raw, const large::Signer& signer) {
-  const std::string etag = reply.version > 0U ? version_tag(*reply.version) : etag_of(reply.values);
+  const std::string etag = entity_tag(reply);
   Response response = negotiate(request, reply, etag, raw, signer).with("Vary", "Accept");
   if (!reply.context.empty()) response.fields.push_back({"Starling-Context", to_base64(reply.context)});
   add_ttl_header(response, ttl_of_key(reply.ttls_ms));
@@ -161,6 +160,17 @@ Response represent(const Request& request, const format::large::Manifest& value)
 
 Response represent(const Request& request, port::AtomicReply reply) {
   return with_value_headers(with_version(negotiate(request, reply).with("Vary", "Accept"), reply), {});
+}
+
+std::string entity_tag(const port::GetReply& reply) {
+  return reply.version > 0U ? version_tag(*reply.version) : etag_of(reply.values);
+}
+
+std::string entity_tag(const port::AtomicReply& reply) { return reply.found() ? version_tag(reply.version) : ""; }
+
+Response with_etag(Response response, std::string etag) {
+  if (!etag.empty()) response.fields.push_back({"ETag", std::move(etag)});
+  return response;
 }
 
 Response with_version(Response response, const port::AtomicReply& reply) {

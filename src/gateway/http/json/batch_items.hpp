@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,6 +21,8 @@ struct BatchItem {
   std::optional<Bytes> context;           ///< what the writer has seen
   std::vector<std::uint64_t> ttls_ms;     ///< one for each value, 0 for never; empty: the batch's
   std::vector<std::uint64_t> expires_ms;  ///< likewise, the deadlines of an export
+  std::map<std::size_t, std::uint64_t> own_ttls_ms;  ///< of values that have their own, by index
+  bool has_large_value{};  ///< a value names a path in place of its bytes
 };
 
 struct BatchItems {
@@ -28,7 +31,8 @@ struct BatchItems {
   std::optional<Bytes> bucket{};  ///< of a page of a list
 };
 
-/// Decodes all items, or fails with the position of the first invalid one.
-Result<BatchItems> read_batch_items(BytesView body);
+/// Decodes all items, or fails with the position of the first invalid one. In /v2 an item may be an entry that
+/// was read, and a time to live may not be 0.
+Result<BatchItems> read_batch_items(BytesView body, bool is_v2);
 
 }  // namespace starling::gateway::http

@@ -77,13 +77,13 @@ struct Encoded : Document {
 };
 
 /// Chooses the encoding.
-Json json_as(Encoded, BytesView bytes);
+void write_as(JsonText& out, Encoded, BytesView bytes);
 /// Repeats a key as the client wrote it.
-inline Json json_as(Encoded, const Json& key) { return key; }
+inline void write_as(JsonText& out, Encoded, const Json& key) { out.text += to_text(key); }
 
 /// One value of a key, in `/fetch` and `/set`.
 struct EncodedPair : Document {
-  static void fields(auto& visit, const Json& key, std::optional<BytesView> value,
+  static void fields(auto& visit, const auto& key, std::optional<BytesView> value,
                      const std::optional<LargeView>& large) {
     JSON_FIELD("key", Encoded, always, key, "The key");
     JSON_FIELD("value", OrNil<Encoded>, always, value, "Null if the key is absent, or the value is large");

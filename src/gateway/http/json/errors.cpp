@@ -6,7 +6,12 @@
 namespace starling::gateway::http {
 
 Response json_response(std::uint16_t status, const Json& json) {
-  return {status, "application/json", to_text(json) + "\n"};
+  return json_response(status, JsonText{to_text(json)});
+}
+
+Response json_response(std::uint16_t status, JsonText json) {
+  json.text += '\n';
+  return {status, "application/json", std::move(json.text)};
 }
 
 Json json_of_error(const Error& error, std::span<const NodeId> acked) {

@@ -13,6 +13,7 @@
 namespace starling::gateway::http {
 
 Response json_response(std::uint16_t status, const Json& json);
+Response json_response(std::uint16_t status, JsonText json);
 
 /// Returns the error map of docs/reference/protocol.md.
 Json json_of_error(const Error& error, std::span<const NodeId> acked = {});

@@ -14,6 +14,16 @@ namespace starling::gateway::http {
 
 using Json = nlohmann::ordered_json;
 
+/// Serialised JSON. Answers about keys are written straight into it, which costs much less than a tree.
+struct JsonText {
+  /// Begins an item of an array, or a member of an object.
+  void separate() {
+    if (text.back() != '[' && text.back() != '{') text += ',';
+  }
+
+  Bytes text;
+};
+
 Json json_of_bytes(BytesView bytes);
 /// Returns nothing for JSON of any other form.
 std::optional<Bytes> bytes_of_json(const Json& json);

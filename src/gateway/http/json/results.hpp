@@ -7,73 +7,113 @@
 #include "gateway/http/json/json.hpp"
 #include "gateway/results/keys.hpp"
 
-/// Writes documents and the results about keys as JSON, by their lists: json_as() has an overload for each type. All
+/// Writes documents and the results about keys as JSON, by their lists: write_as() has an overload for each type. All
 /// other results are the same in both protocols, so json_of_result() packs and converts them.
 namespace starling::gateway::http {
 
-inline Json json_as(results::Flag, bool flag) { return flag; }
-inline Json json_as(results::Number, std::uint64_t number) { return std::min(number, integer_max); }
-inline Json json_as(results::Duration, std::uint64_t ms) { return json_as(results::Number(), ms); }
-inline Json json_as(results::Microseconds, Duration time) { return json_as(results::Number(), time / 1us); }
-inline Json json_as(results::Time, std::uint64_t unix_ms) { return json_as(results::Number(), unix_ms); }
-inline Json json_as(results::Text, std::string_view text) { return text; }
-inline Json json_as(results::Bytes, BytesView bytes) { return json_of_bytes(bytes); }
-inline Json json_as(results::Opaque, BytesView bytes) { return to_base64(bytes); }
-inline Json json_as(results::Id, NodeId node) { return to_string(node); }
-Json json_as(results::IdOrNone, auto id) { return id ? to_string(id) : ""; }
-Json json_as(results::Error, const port::Failure& failure);
-Json json_as(results::AtomicContent, const AtomicContent& content);
-Json json_as(results::Array<results::Value>, const StoredValues& values);
-Json json_as(results::Array<results::Value>, const BareValue& value);
-Json json_as(results::Array<results::Bytes>, const ContentTypes& types);
-Json json_as(results::Array<results::ListedKey>, const Listing& listing);
+void write_as(JsonText& out, results::Flag, bool flag);
+/// Writes at most protocol::integer_max, like all that follow from it.
+void write_as(JsonText& out, results::Number, std::uint64_t number);
+void write_as(JsonText& out, results::Decimal, std::int64_t number);
+void write_as(JsonText& out, results::Duration, std::uint64_t ms);
+void write_as(JsonText& out, results::Microseconds, Duration time);
+void write_as(JsonText& out, results::Time, std::uint64_t unix_ms);
+/// Replaces invalid UTF-8.
+void write_as(JsonText& out, results::Text, std::string_view text);
+void write_as(JsonText& out, results::Bytes, BytesView bytes);
+void write_as(JsonText& out, results::Opaque, BytesView bytes);
+void write_as(JsonText& out, results::Id, NodeId node);
+void write_as(JsonText& out, results::Error, const port::Failure& failure);
+void write_as(JsonText& out, results::AtomicContent, const AtomicContent& content);
+void write_as(JsonText& out, results::Array<results::Value>, const StoredValues& values);
+void write_as(JsonText& out, results::Array<results::Value>, const BareValue& value);
+void write_as(JsonText& out, results::Array<results::Bytes>, const ContentTypes& types);
+void write_as(JsonText& out, results::Array<results::ListedKey>, const Listing& listing);
 
-/// Returns the object that a list makes of its parameters.
+/// Text that is known to be valid, and is not checked again.
+struct Utf8 {
+  std::string_view text;
+};
+void write_as(JsonText& out, results::Text, Utf8 valid);
+
+void write_as(JsonText& out, results::IdOrNone, auto id) { write_as(out, results::Text(), id ? to_string(id) : ""); }
+
+struct JsonSender : results::HttpSender {
+  /// Is compiled once for each type, and not again for each row.
+  [[gnu::noinline]] void send(std::string_view name, auto type, const auto& value) {
+    write_name(name);
+    write_as(out, type, value);
+  }
+  void write_name(std::string_view name);
+
+  JsonText& out;
+};
+
+/// Writes the object that a list makes of its parameters.
 template <class List>
-Json json_of(const auto&... sources);
+void write_object(JsonText& out, const auto&... sources) {
+  out.text += '{';
+  results::PresentFields<JsonSender> sender{{{}, out}};
+  List::fields(sender, sources...);
+  out.text += '}';
+}
+
+/// Writes an array, and calls `write_item` with each index.
+void write_array(JsonText& out, std::size_t size, const auto& write_item) {
+  out.text += '[';
+  for (std::size_t i = 0; i < size; ++i) {
+    out.separate();
+    write_item(i);
+  }
+  out.text += ']';
+}
 
 template <std::derived_from<results::Word> Type>
-Json json_as(Type type, const auto& value) {
-  return word_of(type, value);
+void write_as(JsonText& out, Type type, const auto& value) {
+  write_as(out, results::Text(), word_of(type, value));
 }
 
 template <std::derived_from<results::Map> List>
-Json json_as(List, const auto& from) {
-  return json_of<List>(from, results::unused);
+void write_as(JsonText& out, List, const auto& from) {
+  write_object<List>(out, from, results::unused);
+}
+
+template <std::derived_from<results::Document> List>
+void write_as(JsonText& out, List, const auto& from) {
+  write_object<List>(out, from);
 }
 
 template <class Type>
-Json json_as(results::OrNil<Type>, const auto& value) {
-  return value ? json_as(Type(), results::content_of(value)) : Json();
+void write_as(JsonText& out, results::OrNil<Type>, const auto& value) {
+  if (value)
+    write_as(out, Type(), results::content_of(value));
+  else
+    out.text += "null";
 }
 
 template <class Item>
-Json json_as(results::Array<Item>, const auto& items) {
-  Json array = Json::array();
-  for (const auto& item : items) array.push_back(json_as(Item(), item));
-  return array;
+void write_as(JsonText& out, results::Array<Item>, const auto& items) {
+  write_array(out, items.size(), [&](std::size_t i) { write_as(out, Item(), items[i]); });
 }
 
-struct JsonSender : results::HttpSender {
-  [[gnu::noinline]] void send(std::string_view name, auto type, const auto& value) { set(name, json_as(type, value)); }
-  [[gnu::noinline]] void set(std::string_view name, Json&& value) { object[std::string(name)] = std::move(value); }
-
-  Json object = Json::object();
-};
-
+/// Returns a document.
 template <class List>
-Json json_of(const auto&... sources) {
-  results::PresentFields<results::FieldCounter<results::HttpSender>> present;
-  List::fields(present, sources...);
-  results::PresentFields<JsonSender> sender;
-  // An object that grows copies its members, values of megabytes included.
-  sender.object.get_ref<Json::object_t&>().reserve(present.size());
-  List::fields(sender, sources...);
-  return std::move(sender.object);
+JsonText json_of(const auto&... sources) {
+  constexpr std::size_t usual_bytes = 500;
+  JsonText json;
+  json.text.reserve(usual_bytes);
+  write_object<List>(json, sources...);
+  return json;
+}
+
+/// Returns a result.
+template <std::derived_from<results::Map> List>
+JsonText json_as(List, const auto& from) {
+  return json_of<List>(from, results::unused);
 }
 
 /// Returns a page, the changes of a watch or a count, as the call's method has it. `bucket` is that of the query.
-Json json_of_listing(const Call& call, const port::ScanReply& reply, std::optional<BytesView> bucket);
+JsonText json_of_listing(const Call& call, const port::ScanReply& reply, std::optional<BytesView> bucket);
 /// Returns the size, path and type of a stored value, or nothing if it is not large.
 std::optional<LargeView> view_if_large(BytesView stored, const large::Signer& signer);
 

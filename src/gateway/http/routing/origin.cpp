@@ -37,6 +37,7 @@ bool is_link_to_page(const Request& request) {
 bool is_cross_origin(const Request& request, std::string_view authority, const Settings& settings) {
   const std::string_view site = request.field("sec-fetch-site");
   if (!site.empty() && site != "same-origin" && site != "none") return true;
+  if (!request.has("origin")) return false;
   const std::string origin = lower(request.field("origin"));
   if (!origin.starts_with("http://") && !origin.starts_with("https://")) return !origin.empty();
   // One port may serve both schemes, and a page that came without TLS may have been altered.
@@ -59,18 +60,21 @@ bool is_unattributed(const Request& request) {
 std::optional<Response> check_origin(const Request& request, const Endpoint& endpoint, bool safe,
                                      const Settings& settings) {
   const std::string_view authority =
-      endpoint.target.authority.empty() ? request.field("host") : endpoint.target.authority;
+      endpoint.target.authority.empty() ? request.field("host") : std::string_view(endpoint.target.authority);
   // Load balancers probe under names of their own.
   const bool probe = endpoint.route != nullptr && endpoint.route->format == Format::probe;
-  const std::string host = host_of(authority);
-  // Every node's certificate lists this name.
-  const bool certified = request.tls && host == "starling.cluster";
-  if (!probe && !certified && !is_allowed(host, settings))
-    return error_response(
-        421,
-        {ErrorCode::denied,
-         fmt::format("this node does not know itself as {}: add the name to http.allowed_hosts, or use an IP address",
-                     gateway::quoted(host))});
+  if (!probe && authority != settings.accepted_authority) {
+    const std::string host = host_of(authority);
+    const bool certified = request.tls && host == "starling.cluster";  // every node's certificate lists this name
+    if (is_allowed(host, settings))
+      settings.accepted_authority = authority;
+    else if (!certified)
+      return error_response(
+          421,
+          {ErrorCode::denied,
+           fmt::format("this node does not know itself as {}: add the name to http.allowed_hosts, or use an IP address",
+                       gateway::quoted(host))});
+  }
   if (is_cross_origin(request, authority, settings) && !is_link_to_page(request))
     return error_response(
         {ErrorCode::denied,
@@ -90,6 +94,12 @@ std::string base_url(const Request& request) {
   return forwarded || request.http_1_0 || !host.contains(':')
              ? std::string()
              : fmt::format("{}://{}", request.tls ? "https" : "http", host);
+}
+
+bool came_over_loopback(const Request& request) {
+  const std::string host = host_of(request.field("host"));
+  const auto address = parse_address(host + ":1");
+  return !base_url(request).empty() && (address ? is_loopback(*address) : host == "localhost");
 }
 
 }  // namespace starling::gateway::http

@@ -15,5 +15,7 @@ std::optional<Response> check_origin(const Request& request, const Endpoint& end
 
 /// Returns "SCHEME://HOST:PORT" as the client knows it. Empty behind a proxy, which may have changed any part of that.
 std::string base_url(const Request& request);
+/// Returns whether the client has named a loopback address, with no proxy in between.
+bool came_over_loopback(const Request& request);
 
 }  // namespace starling::gateway::http

@@ -23,6 +23,8 @@ namespace starling::gateway::http {
 
 namespace {
 
+constexpr std::size_t usual_parameter_bytes = 190;
+
 template <class Integer>
 std::optional<Integer> read_integer(std::string_view text, int base) {
   Integer number{};
@@ -83,7 +85,8 @@ Result<> pack_text(wire::Packer& packer, const protocol::QueryParameter& paramet
     }
     default: break;
   }
-  if (option.type == level && read_natural(text)) return pack(read_natural(text), {});
+  if (option.type == level_or_flag && !read_natural(text) && read_flag(text)) return pack(read_flag(text), {});
+  if ((option.type == level || option.type == level_or_flag) && read_natural(text)) return pack(read_natural(text), {});
   wire::pack_str(packer, text);
   return {};
 }
@@ -97,12 +100,29 @@ std::optional<protocol::QueryParameter> find_in_query(const Endpoint& endpoint, 
   return found;
 }
 
+/// Returns the parameter that ends the path, or the query's `key` that replaces it.
+Result<Bytes> read_path_parameter(const Route& route, const Target& target) {
+  const std::size_t start = route.path.find('{');
+  const std::string_view rest = std::string_view(target.path).substr(start);
+  if (!route.is_v2() || !route.path.ends_with("{key}") || !target.query.contains("key")) return decode_percent(rest);
+  if (rest == "-") return target.query.at("key");
+  return fail(ErrorCode::invalid, fmt::format("both the path and the query name a key: write {0}KEY or {0}-?key=KEY",
+                                              route.path.substr(0, start)));
+}
+
+/// Returns whether a valid parameter of the query is no option of the method, so that its decoder must not see it.
+bool is_of_route(const Endpoint& endpoint, std::string_view name) {
+  if (name == protocol::key_in_query.http) return endpoint.route->path.ends_with("{key}");
+  const Option* extra = endpoint.route->extra;
+  return extra != nullptr && extra->name == name && !endpoint.method->has(*extra);
+}
+
 Result<> pack_positional(wire::Packer& packer, const Option* option, const Endpoint& endpoint) {
   const auto& [method, route, target] = endpoint;
   if (route->path.ends_with('}') && option == method->path_parameter()) {
-    const auto rest = decode_percent(std::string_view(target.path).substr(route->path.find('{')));
+    const auto rest = read_path_parameter(*route, target);
     if (!rest) return std::unexpected(rest.error());
-    wire::pack_bin(packer, option->type == protocol::Type::opaque ? handle_in_path(*rest) : *rest);
+    wire::pack_bin(packer, option->type == protocol::Type::opaque ? BytesView(handle_in_path(*rest)) : BytesView(*rest));
   } else if (const auto parameter = find_in_query(endpoint, [&](const auto& one) { return one.option == option; })) {
     const auto given = target.query.find(std::string(parameter->name));
     if (given != target.query.end()) return pack_text(packer, *parameter, given->second);
@@ -127,6 +147,9 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
       advice += "; for buckets and options use /v1/batch/get, /v1/batch/put or /v1/kv";
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
   }
+  // A time that a program has computed must not make a value permanent by reaching 0.
+  if (parameter->option->type == protocol::Type::ttl && endpoint.route->is_v2() && (text == "0" || read_duration(text, 0)))
+    return fail(ErrorCode::invalid, "ttl is 0: give at least 1ms, or 'never' for a value that does not expire");
   wire::pack_str(packer, parameter->option->name);
   const bool is_id = parameter->option->type == protocol::Type::request_id;
   if (const auto id = is_id ? read_single_use_id(*endpoint.method, text) : std::nullopt)
@@ -178,10 +201,11 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
   const Method& method = *endpoint.method;
   if (endpoint.route->format == Format::json) return Operation{&method};  // its codec merges query and body
   Bytes params;
+  params.reserve(usual_parameter_bytes);
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
   // Monitors add cache busters to probes and documents, where no parameter can have a meaning.
-  const bool has_query = endpoint.route->smaller_store || endpoint.route->path.starts_with("/v1/");
+  const bool has_query = endpoint.route->is_v2() || endpoint.route->smaller_store || endpoint.route->path.starts_with("/v1/");
   packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + has_query));
   if (!has_query) return decode(method, params);
   for (const Option* parameter : method.parameters)
@@ -198,8 +222,8 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
   for (const auto& [name, text] : endpoint.target.query) {
     const std::size_t before = params.size();
     if (auto packed = pack_option(packer, name, text, endpoint); !packed) return std::unexpected(packed.error());
-    if (const Option* extra = endpoint.route->extra; extra != nullptr && extra->name == name && !method.has(*extra))
-      params.resize(before);  // it is valid, and only the route's codec reads it
+    if (is_of_route(endpoint, name))
+      params.resize(before);
     else
       options.count_entry(params);
   }

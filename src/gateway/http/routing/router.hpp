@@ -18,6 +18,8 @@ struct Settings {
   bool smaller_stores = true;
   /// If set, returns a refusal for a route that this listener does not serve now.
   std::function<std::optional<Response>(std::string_view path)> check_path{};
+  /// Caches the last Host that was allowed. Each connection has its own settings, and repeats its Host.
+  mutable std::string accepted_authority{};
 };
 
 /// The row of the method table that a request addresses.

@@ -24,6 +24,7 @@ Accepted read_accept(const Request& request);
 /// Returns the weight of a type that is listed by name, or 0.
 double weight_of(const Accepted& accepted, std::string_view type);
 
+inline bool is_conditional(const Request& request) { return request.has("if-match") || request.has("if-none-match"); }
 /// Parses If-Match, which compares strongly, and If-None-Match, which compares weakly (RFC 9110 §13.1).
 Precondition read_precondition(const Request& request);
 /// Returns the type to store with a value; empty for none.

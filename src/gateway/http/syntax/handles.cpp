@@ -6,11 +6,11 @@
 
 namespace starling::gateway::http {
 
-std::string path_of(const format::large::Manifest& value, const large::Signer& signer) {
-  return "/v1/large/" + to_base64url(signer.handle(value));
+std::string path_of(const format::large::Manifest& value, const large::Signer& signer, std::string_view root) {
+  return std::string(root) + "/large/" + to_base64url(signer.handle(value));
 }
 
-std::string path_of(const large::UploadToken& upload) { return "/v1/uploads/" + to_base64url(encode(upload)); }
+std::string path_of(const large::UploadToken& upload, std::string_view root) { return std::string(root) + "/uploads/" + to_base64url(encode(upload)); }
 
 Bytes handle_in_path(std::string text) {
   std::ranges::replace(text, '-', '+');

@@ -1,0 +1,72 @@
+#include "gateway/http/json/entry_views.hpp"
+
+#include "base/utf8.hpp"
+#include "gateway/http/syntax/handles.hpp"
+#include "gateway/results/ttl.hpp"
+
+namespace starling::gateway::http {
+
+namespace {
+
+void set_content(AtomicEntryView& entry, BytesView bytes) {
+  if (entry.type == ValueType::string)
+    entry.value = ContentView::of_bytes(bytes);
+  else
+    entry.elements = AtomicContent{entry.type, bytes};
+}
+
+}  // namespace
+
+ContentView ContentView::of_bytes(BytesView bytes) {
+  if (is_utf8(bytes)) return {.size = bytes.size(), .text = Utf8{bytes}};
+  return {.size = bytes.size(), .binary = bytes};
+}
+
+ContentView ContentViews::operator[](std::size_t index) const {
+  if (bare) return ContentView::of_bytes(*bare);
+  const auto manifest = format::large::manifest_in(stored[index]);
+  ContentView content = manifest ? ContentView{.size = manifest->bytes, .path = path_of(*manifest, signer, "/v2")}
+                                 : ContentView::of_bytes(format::large::value_in(stored[index]));
+  content.type = format::large::type_in(stored[index]);
+  if (index < ttls_ms.size()) content.ttl_ms = ttls_ms[index];
+  return content;
+}
+
+EntryView EntryView::of(const Call& call, const port::GetReply& reply) {
+  return {.found = !reply.values.empty(),
+          .values = {reply.values, reply.ttls_ms, call.signer()},
+          .context = reply.context,
+          .version = reply.version,
+          .other_kind = call.other_kind};
+}
+
+EntryView EntryViews::operator[](std::size_t index) const {
+  if (packed != nullptr) {
+    const auto& item = (*packed)[index];
+    return {.key = item.sort_key, .found = true, .values = {.bare = item.value}, .context = packed->context(index)};
+  }
+  const port::ScanReply::Item& item = items[index];
+  EntryView entry{.collection = item.collection, .key = item.key, .found = !item.deleted};
+  if (!has_values) return entry;
+  entry.values = {item.values, item.ttls_ms, call.signer(item.key)};
+  entry.context = item.context;
+  if (item.version != 0) entry.version = item.version;
+  return entry;
+}
+
+AtomicEntryView AtomicEntryView::of(const Call& call, const port::AtomicReply& reply) {
+  if (!reply.found()) return {.other_kind = call.other_kind};
+  AtomicEntryView entry{.found = true, .version = reply.version, .ttl_ms = reply.ttl_ms, .type = reply.type};
+  set_content(entry, reply.value);
+  return entry;
+}
+
+AtomicEntryView AtomicEntryViews::operator[](std::size_t index) const {
+  const port::ScanReply::Item& item = items[index];
+  AtomicEntryView entry{
+      .key = item.key, .found = true, .version = item.version, .ttl_ms = ttl_of_key(item.ttls_ms), .type = item.type};
+  if (has_values) set_content(entry, item.values.at(0));
+  return entry;
+}
+
+}  // namespace starling::gateway::http

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "gateway/http/json/results.hpp"
+
+/// The sources of the lists in entries.hpp. A view refers to a reply, which must outlive it.
+namespace starling::gateway::http {
+
+struct ContentView {
+  /// Returns the view of a client's own bytes.
+  static ContentView of_bytes(BytesView bytes);
+
+  std::uint64_t size{};
+  std::optional<Utf8> text{};
+  BytesView binary{};
+  std::string path{};
+  BytesView type{};
+  std::uint64_t ttl_ms{};
+};
+
+/// The values of one key, as an array.
+struct ContentViews {
+  std::size_t size() const { return bare ? 1 : stored.size(); }
+  ContentView operator[](std::size_t index) const;
+
+  std::span<const Bytes> stored{};
+  std::span<const std::uint64_t> ttls_ms{};
+  large::Signer signer{};
+  std::optional<BytesView> bare{};  ///< in a packed page, in place of `stored`
+};
+
+struct EntryView {
+  static EntryView of(const Call& call, const port::GetReply& reply);
+
+  BytesView collection{};  ///< only in a listing
+  BytesView key{};         ///< likewise
+  bool found{};
+  ContentViews values{};
+  BytesView context{};
+  std::optional<std::uint64_t> version{};
+  std::string_view other_kind{};
+};
+
+/// The plain keys or items of a page, as an array.
+struct EntryViews : Listing {
+  using Listing::Listing;
+  std::size_t size() const { return packed != nullptr ? packed->size() : items.size(); }
+  EntryView operator[](std::size_t index) const;
+};
+
+struct AtomicEntryView {
+  static AtomicEntryView of(const Call& call, const port::AtomicReply& reply);
+
+  BytesView key{};  ///< only in a listing
+  bool found{};
+  std::uint64_t version{};
+  std::uint64_t ttl_ms{};
+  ValueType type{};
+  std::optional<ContentView> value{};
+  std::optional<AtomicContent> elements{};
+  std::string_view other_kind{};
+};
+
+/// The atomic keys of a page, as an array.
+struct AtomicEntryViews : Listing {
+  using Listing::Listing;
+  std::size_t size() const { return items.size(); }
+  AtomicEntryView operator[](std::size_t index) const;
+};
+
+}  // namespace starling::gateway::http
