@@ -1,6 +1,7 @@
 #include "gateway/http/syntax/framing.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -11,19 +12,32 @@ namespace starling::gateway::http {
 
 namespace {
 
-bool is_token(std::string_view text) {
-  return !text.empty() && std::ranges::all_of(text, [](char letter) {
-    const bool alphabetic = (letter | 0x20) >= 'a' && (letter | 0x20) <= 'z';
-    return alphabetic || std::string_view("-0123456789!#$%&'*+.^_`|~").contains(letter);
-  });
+using ByteSet = std::array<bool, 256>;
+
+consteval ByteSet byte_set(auto contains) {
+  ByteSet set{};
+  for (std::size_t byte = 0; byte < set.size(); ++byte) set[byte] = contains(byte);
+  return set;
 }
 
-void percent_encode_non_ascii(Bytes& line) {
-  if (std::ranges::all_of(line, [](unsigned char byte) { return byte < 0x80; })) return;
-  for (const char letter : std::exchange(line, {})) {
+constexpr ByteSet ascii_bytes = byte_set([](std::size_t byte) { return byte < 0x80; });
+constexpr ByteSet line_bytes = byte_set([](std::size_t byte) { return (byte >= ' ' && byte != 0x7f) || byte == '\t'; });
+constexpr ByteSet token_bytes = byte_set([](std::size_t byte) {
+  return byte > ' ' && byte < 0x7f && !std::string_view("\"(),/:;<=>?@[\\]{}").contains(static_cast<char>(byte));
+});
+
+/// Returns the text from its first byte that is not in the set.
+std::string_view skip_all(const ByteSet& set, std::string_view text) {
+  return {std::find_if_not(text.begin(), text.end(), [&](unsigned char byte) { return set[byte]; }), text.end()};
+}
+
+Bytes percent_encode_non_ascii(BytesView line) {
+  Bytes encoded;
+  for (const char letter : line) {
     const auto byte = static_cast<unsigned char>(letter);
-    line += byte < 0x80 ? Bytes(1, letter) : fmt::format("%{:02X}", byte);
+    encoded += ascii_bytes[byte] ? Bytes(1, letter) : fmt::format("%{:02X}", byte);
   }
+  return encoded;
 }
 
 std::unexpected<Refusal> malformed_request(std::string_view why) {
@@ -47,38 +61,39 @@ std::expected<BytesView, Refusal> Framing::next(BytesView& bytes) {
     return taken;
   }
   // A client of another protocol may never send a line end.
-  if (!mid_message() && !is_token(taken.substr(0, 1)) && taken[0] != '\r' && taken[0] != '\n')
+  if (!mid_message() && !token_bytes[static_cast<unsigned char>(taken[0])] && taken[0] != '\r' && taken[0] != '\n')
     return malformed_request("it does not begin with a method");
   used_ += taken.size();
   if (used_ > limit_) return head_too_large(limit_);
-  partial_ += taken;
+  if (!partial_.empty() || !taken.ends_with('\n')) partial_ += taken;
   if (!taken.ends_with('\n')) return BytesView();
-  line_.swap(partial_);
-  partial_.clear();
-  if (const std::string_view fault = check_line(); !fault.empty()) return malformed_request(fault);
+  BytesView line = taken;
+  if (!partial_.empty()) line = line_ = std::exchange(partial_, {});
+  if (!line.ends_with("\r\n")) {
+    if (expected_ != Line::request && expected_ != Line::header)
+      return malformed_request("a line of a chunked body must end with CRLF");
+    line = line_ = Bytes(line.substr(0, line.size() - 1)) + "\r\n";  // RFC 9112 §2.2 allows a bare LF in the head
+  }
+  if (expected_ == Line::request && !skip_all(ascii_bytes, line).empty()) line = line_ = percent_encode_non_ascii(line);
+  if (const auto fault = check_line(line.substr(0, line.size() - 2)); !fault.empty()) return malformed_request(fault);
   // Percent-encoding can triple a line.
-  if (limit_ < head_bytes_max && line_.size() > limit_) return head_too_large(limit_);
-  return line_;
+  if (limit_ < head_bytes_max && line.size() > limit_) return head_too_large(limit_);
+  return line;
 }
 
-/// Returns what is wrong with the line; empty if it is valid.
-std::string_view Framing::check_line() {
-  if (!line_.ends_with("\r\n")) {
-    if (expected_ != Line::request && expected_ != Line::header) return "a line of a chunked body must end with CRLF";
-    line_.insert(line_.size() - 1, 1, '\r');  // RFC 9112 §2.2 allows a bare LF in the head
-  }
-  std::string_view text(line_.data(), line_.size() - 2);
-  if (std::ranges::any_of(text, [](unsigned char byte) { return (byte < ' ' && byte != '\t') || byte == 0x7f; }))
+/// Returns what is wrong with the text of a line; empty if it is valid.
+std::string_view Framing::check_line(std::string_view text) {
+  const std::string_view after_name = skip_all(token_bytes, text);
+  if (!skip_all(line_bytes, after_name).empty())
     return "a line has a bare CR or another control character";
   switch (expected_) {
     case Line::request:
       if (text.contains('\t')) return "the request line has a tab";
       if (!text.empty()) expected_ = Line::header;
-      percent_encode_non_ascii(line_);
       break;
     case Line::header:
     case Line::trailer:
-      if (!text.empty() && !(text.contains(':') && is_token(take_until(text, ':'))))
+      if (!text.empty() && (text.starts_with(':') || !after_name.starts_with(':')))
         return "a header must be NAME: VALUE";
       break;
     case Line::chunk_size: {

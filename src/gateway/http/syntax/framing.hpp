@@ -16,7 +16,7 @@ inline constexpr std::size_t head_bytes_max = 32 * 1024;
 class Framing {
  public:
   /// Takes the next line or run of body bytes from `bytes`, and returns it; empty while a line is incomplete. The view
-  /// is valid until the next call.
+  /// is valid until the next call, while `bytes` exist.
   std::expected<BytesView, Refusal> next(BytesView& bytes);
 
   /// Sets the bound that head_bytes_max describes.
@@ -24,13 +24,15 @@ class Framing {
   void begin_body(std::uint64_t length, bool chunked);
   void end_message() { expect(Line::request); }
   bool mid_message() const { return expected_ != Line::request || !partial_.empty(); }
+  /// Returns whether the next line is a header or a trailer, or the empty line after them.
+  bool in_fields() const { return data_left_ == 0 && (expected_ == Line::header || in_trailers()); }
   bool in_trailers() const { return expected_ == Line::trailer; }
 
  private:
   enum class Line : std::uint8_t { request, header, chunk_size, chunk_end, trailer };
 
   void expect(Line line);
-  std::string_view check_line();
+  std::string_view check_line(std::string_view text);
 
   Line expected_ = Line::request;
   std::size_t limit_ = head_bytes_max;

@@ -4,7 +4,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
+#include <optional>
+#include <utility>
 
 namespace starling::gateway::http {
 
@@ -12,7 +13,6 @@ namespace {
 
 std::string_view reason_of(std::uint16_t status) {
   switch (status) {
-    case 200: return "OK";
     case 201: return "Created";
     case 204: return "No Content";
     case 206: return "Partial Content";
@@ -43,16 +43,24 @@ std::string_view reason_of(std::uint16_t status) {
   }
 }
 
-void append_date(Bytes& out, WallTime now) {
+std::string format_date(WallTime now) {
   using namespace std::chrono;
   const sys_days date{days(now.unix_ms / 86'400'000)};
   const year_month_day civil(date);
   const std::uint64_t second = now.unix_ms / 1000 % 86'400;
   const auto name = [](std::string_view names, unsigned index) { return names.substr(3 * index, 3); };
-  fmt::format_to(std::back_inserter(out), "Date: {}, {:02} {} {} {:02}:{:02}:{:02} GMT\r\n",
+  return fmt::format("Date: {}, {:02} {} {} {:02}:{:02}:{:02} GMT\r\n",
                  name("SunMonTueWedThuFriSat", weekday(date).c_encoding()), unsigned{civil.day()},
                  name("JanFebMarAprMayJunJulAugSepOctNovDec", unsigned{civil.month()} - 1), int{civil.year()},
                  second / 3600, second / 60 % 60, second % 60);
+}
+
+/// Returns the Date header, which is formatted once a second.
+const std::string& date_header(WallTime now) {
+  thread_local std::optional<std::uint64_t> second;
+  thread_local std::string header;
+  if (std::exchange(second, now.unix_ms / 1000) != now.unix_ms / 1000) header = format_date(now);
+  return header;
 }
 
 /// Keeps browsers from guessing the type of a response, and from giving it to pages of other origins.
@@ -70,6 +78,8 @@ std::string_view Request::field(std::string_view name) const {
 bool Request::has(std::string_view name) const { return std::ranges::find(fields, name, &Field::name) != fields.end(); }
 
 Response::Response(std::uint16_t code, std::string_view content_type, Piece content) : status(code) {
+  constexpr std::size_t usual_fields = 8;
+  fields.reserve(usual_fields);
   fields.push_back({"Content-Type", std::string(content_type)});
   body.push_back(std::move(content));
 }
@@ -81,17 +91,19 @@ Response&& Response::with(std::string_view name, std::string value) && {
 
 void append_head(Bytes& out, const Response& response, bool keep_alive, WallTime now) {
   out.reserve(512);
-  auto to = std::back_inserter(out);
-  fmt::format_to(to, "HTTP/1.1 {} {}\r\n", response.status, reason_of(response.status));
+  if (response.status == 200)
+    out += "HTTP/1.1 200 OK\r\n";
+  else
+    out += fmt::format("HTTP/1.1 {} {}\r\n", response.status, reason_of(response.status));
   for (const auto& [name, value] : response.fields) out.append(name).append(": ").append(value).append("\r\n");
-  if (std::ranges::find(response.fields, "Cache-Control", &Field::name) == response.fields.end())
+  if (std::ranges::find(response.fields, std::string_view("Cache-Control"), &Field::name) == response.fields.end())
     out += "Cache-Control: no-store\r\n";
   out += browser_headers;
-  append_date(out, now);
+  out += date_header(now);
   std::uint64_t length = 0;
   for (const Piece& piece : response.body)
     length += std::holds_alternative<Bytes>(piece) ? std::get<Bytes>(piece).size() : std::get<op::Read>(piece).length;
-  if (response.status != 204 && response.status != 304) fmt::format_to(to, "Content-Length: {}\r\n", length);
+  if (response.status != 204 && response.status != 304) out.append("Content-Length: ").append(std::to_string(length)).append("\r\n");
   out += keep_alive ? "Connection: keep-alive\r\n\r\n" : "Connection: close\r\n\r\n";
 }
 

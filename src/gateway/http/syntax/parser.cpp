@@ -12,10 +12,16 @@ namespace starling::gateway::http {
 namespace {
 
 constexpr std::size_t fields_max = 256;
+constexpr std::size_t usual_request_fields = 14;
 
 int gather(std::string& into, const char* at, std::size_t size) {
   into.append(at, size);
   return HPE_OK;
+}
+
+/// Returns whether llhttp needs a header to find the end of the message or of the connection.
+bool affects_framing(std::string_view name) {
+  return name == "content-length" || name == "transfer-encoding" || name == "connection" || name == "proxy-connection";
 }
 
 }  // namespace
@@ -30,10 +36,7 @@ const llhttp_settings_t& Parser::callbacks() {
     llhttp_settings_t made;
     llhttp_settings_init(&made);
     made.on_url = [](llhttp_t* p, const char* at, std::size_t n) { return gather(of(p).request_.target, at, n); };
-    made.on_header_field = [](llhttp_t* p, const char* at, std::size_t n) { return gather(of(p).field_.name, at, n); };
-    made.on_header_value = [](llhttp_t* p, const char* at, std::size_t n) { return gather(of(p).field_.value, at, n); };
     made.on_body = [](llhttp_t* p, const char* at, std::size_t n) { return gather(of(p).request_.body, at, n); };
-    made.on_header_value_complete = [](llhttp_t* p) { return of(p).on_field(); };
     made.on_headers_complete = [](llhttp_t* p) { return of(p).on_head(); };
     made.on_message_complete = [](llhttp_t* p) -> int {
       of(p).framing_.end_message();
@@ -50,9 +53,11 @@ std::expected<Parser::Progress, Refusal> Parser::advance(BytesView& bytes) {
   if (before == Progress::whole) request_ = {};
   if (before == Progress::head) execute("");  // completes a request that has no body
   while (!bytes.empty() && reached_ == Progress::incomplete && !refusal_) {
+    const bool in_fields = framing_.in_fields();
     const auto checked = framing_.next(bytes);
     if (!checked) return std::unexpected(checked.error());
-    if (!checked->empty()) execute(*checked);
+    if (checked->empty()) continue;
+    in_fields && *checked != "\r\n" ? take_field(*checked) : execute(*checked);
   }
   if (refusal_) return std::unexpected(*refusal_);
   return reached_;
@@ -72,10 +77,17 @@ int Parser::refuse(std::uint16_t status, std::string message) {
   return -1;
 }
 
-int Parser::on_field() {
-  Field field{lower(field_.name), std::string(trimmed(field_.value))};
-  field_ = {};
-  const std::string& name = field.name;
+/// Takes a header or trailer that Framing has checked.
+void Parser::take_field(BytesView line) {
+  const std::size_t colon = line.find(':');
+  Field field{lower(line.substr(0, colon)), std::string(trimmed(line.substr(colon + 1, line.size() - colon - 3)))};
+  if (affects_framing(field.name)) execute(line);
+  if (request_.fields.empty()) request_.fields.reserve(usual_request_fields);
+  add_field(std::move(field));
+}
+
+int Parser::add_field(Field&& field) {
+  const std::string_view name = field.name;
   const bool single = name == "host" || name == "content-type" || name == "content-range" || name == "starling-context";
   if (framing_.in_trailers()) {
     if (!single && !name.starts_with("if-") && name != "content-encoding") return HPE_OK;

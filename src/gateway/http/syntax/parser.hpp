@@ -38,14 +38,14 @@ class Parser {
   static Parser& of(llhttp_t* parser) { return *static_cast<Parser*>(parser->data); }
 
   void execute(BytesView bytes);
-  int on_field();
+  void take_field(BytesView line);
+  int add_field(Field&& field);
   int on_head();
   int refuse(std::uint16_t status, std::string message);
 
   Framing framing_;
   llhttp_t parser_{};
   Request request_;
-  Field field_;
   Progress reached_ = Progress::incomplete;
   std::optional<Refusal> refusal_;
 };
