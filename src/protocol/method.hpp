@@ -65,6 +65,8 @@ constexpr Route answering(std::string_view result, Route route) {
 inline constexpr Option key_in_query{.name = "key", .type = Type::bytes, .since = "0.6.0",
     .help = "The key, if the path has a hyphen in its place. Most clients cannot send the keys . and .. in a path",
     .http = "key"};
+inline constexpr Option preview{.name = "preview", .type = Type::number, .since = "0.6.0",
+    .help = "Return at most this many bytes of each value", .min = 1, .http = "preview"};
 // clang-format on
 
 /// One row of the method table.
@@ -129,6 +131,7 @@ void for_each_in_query(const Method& method, const Route& route, const auto& vis
     if (!option->http.empty() && !method.parameters.contains(option)) visit(QueryParameter{option->http, option});
   if (route.extra != nullptr) visit(QueryParameter{route.extra->name, route.extra});
   if (route.is_v2() && route.path.ends_with("{key}")) visit(QueryParameter{key_in_query.http, &key_in_query});
+  if (!method.writes() && route.result.contains("Entry")) visit(QueryParameter{preview.http, &preview});
 }
 
 }  // namespace starling::protocol

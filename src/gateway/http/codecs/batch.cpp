@@ -105,7 +105,7 @@ class BatchCodec final : public Codec {
     if (const auto* failure = std::get_if<port::Failure>(&outcome))
       return json_of<documents::BatchFailure>(item, *failure);
     if (const auto* read = std::get_if<port::GetReply>(&outcome))
-      return is_v2() ? json_of<documents::BatchEntry>(item, EntryView::of(call, *read))
+      return is_v2() ? json_of<documents::BatchEntry>(item, EntryView::of(call, *read, preview()), *read)
                      : json_of<documents::BatchRead>(item, ReadView(*read, call.signer()), call.other_kind);
     const auto& written = std::get<port::PutReply>(outcome);
     return is_v2() ? json_of<documents::BatchEntryWritten>(item, WrittenView{written, call.other_kind})

@@ -3,6 +3,7 @@
 #include "gateway/handlers/answer.hpp"
 #include "gateway/http/codecs/entries.hpp"
 #include "gateway/http/json/errors.hpp"
+#include "gateway/http/syntax/fields.hpp"
 
 namespace starling::gateway::http {
 
@@ -12,6 +13,11 @@ Response Codec::encode_conflict(const Call& call, const Conflict& conflict) cons
   if (is_v2() && conflict.current) return condition_response(conflict.error.message, call, *conflict.current);
   if (!conflict.offset) return error_response(412, conflict.error);
   return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));
+}
+
+std::size_t Codec::preview() const {
+  const auto given = endpoint_.target.query.find("preview");
+  return given == endpoint_.target.query.end() ? Bytes::npos : read_natural(given->second).value();
 }
 
 Json json_of_result(const Call& call, const Outcome& outcome) {

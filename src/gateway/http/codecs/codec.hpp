@@ -36,6 +36,8 @@ class Codec {
 
  protected:
   bool is_v2() const { return endpoint_.route->is_v2(); }
+  /// Returns the most bytes to show of each value.
+  std::size_t preview() const;
 
   const Request& request_;
   const Endpoint& endpoint_;

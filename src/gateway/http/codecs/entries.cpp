@@ -21,24 +21,24 @@ struct ConditionError {
 };
 
 template <class Document, class View>
-Response read_response(const Request& request, const Call& call, const auto& reply) {
+Response read_response(const Request& request, const Call& call, const auto& reply, std::size_t preview) {
   std::string etag = entity_tag(reply);
   if (is_conditional(request)) {
     const Precondition precondition = read_precondition(request);
     if (!precondition.match_holds(etag)) return condition_response(value_has_changed, call, reply);
     if (!precondition.none_match_holds(etag)) return with_etag(Response(304), std::move(etag));
   }
-  return with_etag(json_response(200, json_of<Document>(View::of(call, reply))), std::move(etag));
+  return with_etag(json_response(200, json_of<Document>(View::of(call, reply, preview))), std::move(etag));
 }
 
 }  // namespace
 
-Response entry_response(const Request& request, const Call& call, const port::GetReply& reply) {
-  return read_response<documents::Entry, EntryView>(request, call, reply);
+Response entry_response(const Request& request, const Call& call, const port::GetReply& reply, std::size_t preview) {
+  return read_response<documents::Entry, EntryView>(request, call, reply, preview);
 }
 
-Response entry_response(const Request& request, const Call& call, const port::AtomicReply& reply) {
-  return read_response<documents::AtomicEntry, AtomicEntryView>(request, call, reply);
+Response entry_response(const Request& request, const Call& call, const port::AtomicReply& reply, std::size_t preview) {
+  return read_response<documents::AtomicEntry, AtomicEntryView>(request, call, reply, preview);
 }
 
 Response condition_response(std::string_view message, const Call& call, const port::GetReply& current) {

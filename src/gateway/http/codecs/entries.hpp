@@ -7,8 +7,8 @@
 namespace starling::gateway::http {
 
 /// Returns the response to a read under /v2. It is 200, unless the request has a condition.
-Response entry_response(const Request& request, const Call& call, const port::GetReply& reply);
-Response entry_response(const Request& request, const Call& call, const port::AtomicReply& reply);
+Response entry_response(const Request& request, const Call& call, const port::GetReply& reply, std::size_t preview);
+Response entry_response(const Request& request, const Call& call, const port::AtomicReply& reply, std::size_t preview);
 
 /// Returns the error CONDITION_FAILED, with the key's present state and ETag.
 Response condition_response(std::string_view message, const Call& call, const port::GetReply& current);

@@ -28,7 +28,7 @@ class ReadCodec final : public Codec {
 
   Response encode(const Call& call, Outcome&& outcome) override {
     auto* read = std::get_if<port::GetReply>(&outcome);
-    if (!endpoint_.route->result.empty()) return entry_response(request_, call, std::get<port::GetReply>(outcome));
+    if (!endpoint_.route->result.empty()) return entry_response(request_, call, std::get<port::GetReply>(outcome), preview());
     Response response = read == nullptr ? represent(request_, manifest_)
                                         : represent(request_, std::move(*read), wants_bytes(), call.signer());
     if (is_v2() && response.status == 412) return error_response({ErrorCode::condition_failed, value_has_changed});
@@ -104,10 +104,10 @@ class ListingCodec final : public Codec {
     std::optional<BytesView> bucket;
     if (const auto& query = endpoint_.target.query; query.contains("bucket")) bucket = query.at("bucket");
     const std::string_view document = endpoint_.route->result;
-    if (document == "EntryPage") return json_of<documents::EntryPage>(bucket, EntryViews(page, call), page.cursor);
-    if (document == "EntryChanges") return json_of<documents::EntryChanges>(EntryViews(page, call), page);
+    if (document == "EntryPage") return json_of<documents::EntryPage>(bucket, EntryViews{{page, call}, preview()}, page.cursor);
+    if (document == "EntryChanges") return json_of<documents::EntryChanges>(EntryViews{{page, call}, preview()}, page);
     if (document == "AtomicEntryPage")
-      return json_of<documents::AtomicEntryPage>(bucket, AtomicEntryViews(page, call), page.cursor);
+      return json_of<documents::AtomicEntryPage>(bucket, AtomicEntryViews{{page, call}, preview()}, page.cursor);
     return json_of_listing(call, page, bucket);
   }
 };

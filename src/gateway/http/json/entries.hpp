@@ -8,7 +8,7 @@
 namespace starling::gateway::http::documents {
 
 using results::AtomicContent, results::AtomicType, results::Decimal, results::Duration, results::Id, results::IdOrNone,
-    results::MemberState, results::Opaque;
+    results::MemberState, results::Opaque, results::Origin, results::TraceStep;
 
 /// One value. It has exactly one of `text`, `base64` and `path`.
 struct Content : Document {
@@ -16,6 +16,7 @@ struct Content : Document {
     JSON_FIELD("size", Number, always, value.size, "Its size in bytes");
     JSON_FIELD("text", Text, if_set, value.text, "The value, if it is UTF-8");
     JSON_FIELD("base64", Opaque, unless_empty, value.binary, "The value, if it is not UTF-8");
+    JSON_FIELD("truncated", Flag, unless_empty, value.truncated, "The parameter `preview` has cut it short");
     JSON_FIELD("path", Text, unless_empty, value.path, "For a large value: the path at which any node serves its bytes");
     JSON_FIELD("content_type", Text, unless_empty, value.type, "The type that it was written with");
     JSON_FIELD("ttl_ms", Duration, unless_empty, value.ttl_ms, "The time left. An atomic key has it beside its version");
@@ -82,9 +83,11 @@ struct EntryChanges : Document {
 
 /// A key that a batch has read.
 struct BatchEntry : Document {
-  static void fields(auto& visit, const auto& item, const EntryView& entry) {
+  static void fields(auto& visit, const auto& item, const EntryView& entry, const port::GetReply& read) {
     BatchKey::fields(visit, item);
     Entry::fields(visit, entry);
+    JSON_FIELD("origins", Array<Origin>, unless_empty, read.origins, "With `trace`: the write that made each value");
+    JSON_FIELD("trace", Array<TraceStep>, unless_empty, read.trace, "With `trace`: the request's steps");
   }
 };
 
@@ -105,6 +108,7 @@ struct AtomicEntry : Document {
     JSON_FIELD("ttl_ms", Duration, unless_empty, entry.ttl_ms, "The time left");
     JSON_FIELD("type", AtomicType, unless_empty, entry.type, "Only for a Redis collection");
     JSON_FIELD("elements", AtomicContent, if_set, entry.elements, "The elements of a Redis collection");
+    JSON_FIELD("length", Number, unless_empty, entry.length, "Their number, including those beyond a `preview`");
     OtherKind::fields(visit, entry.other_kind);
   }
 };

@@ -113,6 +113,7 @@ Result<Bytes> read_path_parameter(const Route& route, const Target& target) {
 /// Returns whether a valid parameter of the query is no option of the method, so that its decoder must not see it.
 bool is_of_route(const Endpoint& endpoint, std::string_view name) {
   if (name == protocol::key_in_query.http) return endpoint.route->path.ends_with("{key}");
+  if (name == protocol::preview.http) return true;
   const Option* extra = endpoint.route->extra;
   return extra != nullptr && extra->name == name && !endpoint.method->has(*extra);
 }
@@ -147,6 +148,8 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
       advice += "; for buckets and options use /v1/batch/get, /v1/batch/put or /v1/kv";
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
   }
+  if (parameter->option == &protocol::preview && read_natural(text) == 0U)
+    return fail(ErrorCode::invalid, "preview must be at least 1");
   // A time that a program has computed must not make a value permanent by reaching 0.
   if (parameter->option->type == protocol::Type::ttl && endpoint.route->is_v2() && (text == "0" || read_duration(text, 0)))
     return fail(ErrorCode::invalid, "ttl is 0: give at least 1ms, or 'never' for a value that does not expire");
