@@ -136,8 +136,12 @@ struct Recorder {
 
     for (const protocol::Route& route : call.method->routes)
       if (route.format == protocol::Format::json) requests.push_back(fmt::format("{} {}", route.verbs[0], route.path));
-    for (std::size_t i = 0; i < requests.size(); ++i)
-      lines[fmt::format("{}/http{}", name, i + 1)] = replaced(http_answer(requests[i], call, outcome), release, "X");
+    for (std::size_t i = 0; i < requests.size(); ++i) {
+      const std::string label = fmt::format("{}/http{}", name, i + 1);
+      lines[label] = replaced(http_answer(requests[i], call, outcome), release, "X");
+      if (requests[i].contains("/v1/") && std::ranges::any_of(call.method->routes, &protocol::Route::is_v2))
+        lines[label + "v2"] = http_answer(replaced(requests[i], "/v1/", "/v2/"), call, outcome);
+    }
   }
 
   Lines lines;

@@ -31,7 +31,7 @@ PACKED = {name.removesuffix("/msgpack"): bytes.fromhex(text) for name, text in L
 NO_SAMPLE = msgpack.packb("UNSUPPORTED the method has no sample") + msgpack.packb(None)
 # The sample, verb, route, status and body of each answer over HTTP.
 ANSWERS = [(name, *text.split(" ", 3)) for name, text in LINES.items() if "/http" in name]
-DOCUMENT_ROUTES = ("/v1/batch/", "/v1/uploads", "/fetch", "/query", "/set")  # their schemas check these
+DOCUMENT_ROUTES = ("/v2/", "/v1/batch/", "/v1/uploads", "/fetch", "/query", "/set")  # their schemas check these
 SIMPLE_TYPES = {bool: "Flag", int: "Number Integer Hash Duration Microseconds Time Level", dict: "Counters",
                 str: 'Text Id IdOrNone Address Level TokenHash "pong"', bytes: "Bytes Opaque Value AtomicContent",
                 list: "StoredKey", type(None): "nil"}

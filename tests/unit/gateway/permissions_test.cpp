@@ -19,7 +19,7 @@ using Via = Caller::Via;
 std::map<std::string, Names> expected_callers() {
   const Names everybody = "backup monitor nothing other read_all reader write_all writer";
   const std::vector<std::pair<Names, Names>> rows{
-      {"ping hello cluster.ring node.info node.health node.ready bucket.list", everybody},
+      {"ping hello cluster.ring cluster.http_members node.info node.health node.ready bucket.list", everybody},
       {"kv.get kv.exists kv.mget kv.scan kv.read atomic.get atomic.watch atomic.scan",
        "reader writer read_all write_all backup"},
       {"item.get item.query item.count item.watch item.scan item.collections",

@@ -133,8 +133,8 @@ struct SampleStore : TinyStore {
   Bytes http_request(const Method& method, const Route& route, std::string_view verb) const {
     std::string target(route.path);
     if (target.ends_with("{key}")) target = target.substr(0, target.find('{')) + "film";
-    if (target.ends_with("{value}")) target = http::path_of(manifest, signer());
-    if (target.ends_with("{upload}")) target = http::path_of(open);
+    if (target.ends_with("{value}")) target = http::path_of(manifest, signer(), route.path.substr(0, 3));
+    if (target.ends_with("{upload}")) target = http::path_of(open, route.path.substr(0, 3));
     target += '?';
     for_each_in_query(method, route, [&](const protocol::QueryParameter& one) {
       const protocol::Type type = one.option->type;

@@ -190,3 +190,12 @@ TEST_CASE("a statement about nobody, or with endless texts, is not well formed")
   endless.zone.assign(1000, 'z');
   CHECK_FALSE(membership::is_well_formed(endless));
 }
+
+TEST_CASE("an HTTP address survives a statement that an older member has passed on") {
+  const wire::MemberUpdate own{.node = NodeId{1}, .speaks = 6, .http = "db.example:4703"};
+  const wire::MemberUpdate relayed{.node = NodeId{1}, .incarnation = 1, .speaks = 6};
+  for (auto [held, said] : {std::pair{own, relayed}, std::pair{relayed, own}}) {
+    CHECK(membership::merge(held, said));
+    CHECK(held.http == own.http);
+  }
+}
