@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from lab.nodes import Node
+from lab.ports import PORTS
 from lab.programs import has_flag
 from measure.compare.counts.callgrind import Callgrind, read_profile
 from measure.compare.counts.operations import BURST, KEYS, OPERATIONS, Sender, bursts
@@ -40,6 +41,7 @@ class CountedCluster(RedisPorts):
 
     def node(self, **settings: str) -> Node:
         node = super().node(**settings)
+        node.settings["listen.http"] = f"127.0.0.1:{next(PORTS)}"
         self.callgrind.wrap(node)
         return node
 

@@ -1,5 +1,6 @@
 """The counted operations. Each is sent in bursts, because a request's cost depends on how many arrive together."""
 
+import base64
 import collections
 import contextlib
 import functools
@@ -13,6 +14,7 @@ import msgpack  # type: ignore[import]
 
 from lab.nodes import Client, Node, RpcError
 from lab.programs import SOURCE
+from measure.compare.counts.fetches import Fetches
 from measure.compare.loads import VALUE_BYTES
 from measure.pipelines import Command, Pipelines
 
@@ -49,6 +51,7 @@ class Sender:
         self.nodes = nodes
         self.clients = {node.settings["listen.client"].encode(): node.connect() for node in nodes}
         self.per_key, self.ordered = (Pipelines(node, REDIS_CONNECTIONS) for node in nodes[:2])
+        self.fetches = Fetches(nodes, BURST)
         ring = nodes[0].call("cluster.ring")
         self.first_replicas = [self.clients[ring[b"members"][first][b"client"]] for first, *_ in ring[b"assignment"]]
         self.random = random.Random(1)
@@ -56,7 +59,7 @@ class Sender:
         self.sequences = itertools.count(1)
 
     def close(self) -> None:
-        for connection in (*self.clients.values(), self.per_key, self.ordered):
+        for connection in (*self.clients.values(), self.per_key, self.ordered, self.fetches):
             connection.close()
 
     def ping(self) -> None:
@@ -104,6 +107,19 @@ class Sender:
 
     def redis_set(self, keys: range, ordered: bool = False) -> None:
         self.pipeline([[b"SET", key(n), self.value()] for n in keys], ordered)
+
+    def http_get(self, keys: range) -> None:
+        with self.frozen():
+            for n in keys:
+                self.fetches.send(n, "GET", f"/kv/{key(n).decode()}")
+        assert all(self.fetches.receive(n)["values"] for n in keys), "a GET has not found a key"
+
+    def http_put(self, keys: range) -> None:
+        with self.frozen():
+            for n in keys:
+                self.fetches.send(n, "PUT", f"/kv/{key(n).decode()}?request_id={self.write_options()['request_id']}",
+                                  self.value(), base64.b64encode(self.contexts[n]).decode())
+        self.contexts |= {n: base64.b64decode(self.fetches.receive(n)["context"]) for n in keys}
 
     def value(self) -> bytes:
         return self.random.randbytes(VALUE_BYTES)
@@ -153,4 +169,6 @@ OPERATIONS: dict[str, Callable[[Sender, range], None]] = {
     "GET, ordered": functools.partial(Sender.redis_get, ordered=True),
     "SET, ordered": functools.partial(Sender.redis_set, ordered=True),
     "last 20 items": Sender.last_20,
+    "HTTP get": Sender.http_get,
+    "HTTP put": Sender.http_put,
 }
