@@ -135,11 +135,9 @@ void Session::on_body() {
     return respond(unwanted_body(request, now_.endpoint));
   if (now_.body == Codec::Body::document && now_.endpoint.route->format == Format::atomic &&
       size > wire::atomic_value_bytes_max)
-    return respond(
-        value_too_large("an atomic value", now_.endpoint));
+    return respond(value_too_large("an atomic value", now_.endpoint));
   if (size > protocol::item_value.max && now_.endpoint.method->has(protocol::item_value))
-    return respond(
-        value_too_large("an item's value", now_.endpoint));
+    return respond(value_too_large("an item's value", now_.endpoint));
   if (now_.body == Codec::Body::document && size > value_bytes_max)
     return respond(error_response(
         413, {ErrorCode::invalid, fmt::format("the body has more than {} bytes: split the request", value_bytes_max)}));
@@ -182,7 +180,8 @@ void Session::on_result(const Call& call, Outcome&& outcome) {
   if (std::exchange(now_.downloading, false))
     return failure != nullptr ? respond(error_response(failure->error)) : send_more();
   if (failure != nullptr) return respond(now_.codec->encode_failure(*failure));
-  if (const auto* conflict = std::get_if<Conflict>(&outcome)) return respond(now_.codec->encode_conflict(call, *conflict));
+  if (const auto* conflict = std::get_if<Conflict>(&outcome))
+    return respond(now_.codec->encode_conflict(call, *conflict));
   now_.operation.options = call.options;
   Response response = now_.codec->encode(call, std::move(outcome));
   if (!call.other_kind.empty() && now_.endpoint.route->result.empty()) add_other_kind(response, call.other_kind);

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "base/address_kind.hpp"
-#include "runtime/auth/secured_mark.hpp"
 #include "base/host_port.hpp"
+#include "runtime/auth/secured_mark.hpp"
 
 namespace starling::runtime {
 

@@ -247,7 +247,8 @@ std::string announced_http(const Settings& settings, const Endpoints& endpoints,
     const bool is_published = host_of(given->address) == "127.0.0.1";
     return is_published ? fmt::format("localhost:{}", given->address.port) : to_string(given->address);
   }
-  const Endpoint& known = endpoints.client.inferred && settings.announce.client.empty() ? endpoints.peer : endpoints.client;
+  const Endpoint& known =
+      endpoints.client.inferred && settings.announce.client.empty() ? endpoints.peer : endpoints.client;
   const auto host = parse_configured("", is_wildcard(listens) ? known.configured : settings.listen.http);
   if (!host || host->name.empty() || is_loopback(is_wildcard(listens) ? known.announced : listens))
     return to_string(listens);

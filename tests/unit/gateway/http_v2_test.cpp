@@ -65,7 +65,8 @@ TEST_CASE("v2: the writer of a bucket can read the large value that has failed a
   const auto ask = [&](const std::string& bytes) {
     return store.exchange(Caller::Via::http, with_token(Caller::Via::http, bytes, "stl_writer"));
   };
-  const std::string path = json_in(ask(request("PUT /v2/kv/film", "If-None-Match: *\r\n")))["current"]["values"][0]["path"];
+  const std::string path =
+      json_in(ask(request("PUT /v2/kv/film", "If-None-Match: *\r\n")))["current"]["values"][0]["path"];
   CHECK(body_of(ask(request("GET " + path))).size() == store.manifest.bytes);
 }
 
@@ -73,7 +74,8 @@ TEST_CASE("v2: a member's URL is one that the client can use") {
   const auto url_of = [](const char* http, const char* peer, const char* client, const char* fields = "") {
     const port::MemberInfo self{.update = {.peer = *parse_address("192.0.2.1:2")}, .self = true};
     const port::MemberInfo other{{.peer = *parse_address(peer), .client = *parse_address(client), .http = http}, true};
-    const Json url = json_in(answer("GET /v2/members", port::RingReply{{}, {self, other}}, fields))["members"][0].at("url");
+    const Json url =
+        json_in(answer("GET /v2/members", port::RingReply{{}, {self, other}}, fields))["members"][0].at("url");
     return url.is_null() ? "none" : url.get<std::string>();
   };
   CHECK(url_of("", "192.0.2.2:2", "192.0.2.3:1") == "none");

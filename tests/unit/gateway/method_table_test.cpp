@@ -33,7 +33,8 @@ TEST_CASE("every method works over every protocol, also byte by byte and with a 
     if (sample.method->manages_users) sample.bytes = with_token(sample.via, sample.bytes, "stl_admin");
     CAPTURE(sample.bytes);
     CHECK(succeeded(sample, SampleStore(prepared).exchange(sample.via, sample.bytes, 1)));
-    const bool names_empty_key = sample.route != nullptr && Names("/v2/kv /v2/items /v2/atomic").contains(sample.route->path);
+    const bool names_empty_key =
+        sample.route != nullptr && Names("/v2/kv /v2/items /v2/atomic").contains(sample.route->path);
     const bool takes_slash = sample.method->name != "item.delete_range" && !names_empty_key;
     if (sample.route != nullptr && !sample.route->path.ends_with('}'))
       CHECK(succeeded(sample, SampleStore(prepared).exchange(sample.via, inserted(sample.bytes, "?", "/"))) ==

@@ -40,7 +40,8 @@ class AtomicCodec final : public Codec {
 
   Response encode(const Call& call, Outcome&& outcome) override {
     auto& reply = std::get<port::AtomicReply>(outcome);
-    if (kind_ == Kind::get) return is_v2() ? entry_response(request_, call, reply, preview()) : represent(request_, std::move(reply));
+    if (kind_ == Kind::get)
+      return is_v2() ? entry_response(request_, call, reply, preview()) : represent(request_, std::move(reply));
     if (kind_ == Kind::add && !reply.applied) return error_response(counter_of(reply).error());
     return is_v2() ? encode_v2_write(call, reply) : encode_v1_write(json_of_result(call, outcome), reply);
   }

@@ -17,11 +17,12 @@ namespace starling::gateway::http {
 
 namespace {
 
-bool wants_lines(const Request& request, bool sent_lines) {
+bool wants_lines(const Request& request, bool sent_lines, bool is_v2) {
   const Accepted accepted = read_accept(request);
   const double document = weight_of(accepted, "application/json");
   for (const auto& [type, weight] : accepted)
-    if ((type.contains("ndjson") || type.contains("jsonl")) && weight > 0 && weight >= document) return true;
+    if ((type.contains("ndjson") || type.contains("jsonl")) && weight > 0 && weight >= document)
+      return !is_v2 || weight > document || sent_lines;  // generated clients list both, and expect what they sent
   return sent_lines && document == 0;
 }
 
@@ -67,7 +68,7 @@ class BatchCodec final : public Codec {
     auto batch = read_batch_items(body, is_v2());
     if (!batch) return std::unexpected(batch.error());
     replaces_ = operation.options.replace == true;
-    lines_ = wants_lines(request_, batch->are_lines);
+    lines_ = wants_lines(request_, batch->are_lines, is_v2());
     const auto& query = endpoint_.target.query;
     bucket_ = query.contains("bucket") ? query.at("bucket") : batch->bucket.value_or("");
     for (BatchItem& item : batch->items)

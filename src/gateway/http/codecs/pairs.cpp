@@ -132,8 +132,7 @@ class FetchCodec final : public PairsCodec {
     if (const auto* page = std::get_if<port::ScanReply>(&outcome)) {
       texts_.emplace_back();
       for (const auto& item : page->items)
-        add_values(texts_.back(), BytesView(item.key), item.values,
-                   call.signer(item.key));
+        add_values(texts_.back(), BytesView(item.key), item.values, call.signer(item.key));
       return;
     }
     const auto& values = std::get<port::GetReply>(outcome).values;

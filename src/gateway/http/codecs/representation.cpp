@@ -86,8 +86,7 @@ Response multipart(std::vector<Bytes> values, std::string boundary) {
 
 std::optional<Response> check_precondition(const Request& request, std::string_view etag) {
   const Precondition precondition = read_precondition(request);
-  if (!precondition.match_holds(etag))
-    return error_response(412, {ErrorCode::invalid, value_has_changed});
+  if (!precondition.match_holds(etag)) return error_response(412, {ErrorCode::invalid, value_has_changed});
   if (!precondition.none_match_holds(etag)) return Response(304);
   return std::nullopt;
 }

@@ -72,7 +72,8 @@ class UploadCodec final : public Codec {
     if (call.method->has(protocol::upload))
       return json_response(200, json_of<documents::UploadOffset>(offset))
           .with("Starling-Offset", std::to_string(offset));
-    const std::string url = base_url(request_) + path_of(signed_with(call.secret, progress->token), is_v2() ? "/v2" : "/v1");
+    const std::string url =
+        base_url(request_) + path_of(signed_with(call.secret, progress->token), is_v2() ? "/v2" : "/v1");
     return json_response(201, json_of<documents::UploadBegun>(url)).with("Location", url).with("Starling-Offset", "0");
   }
 };

@@ -28,7 +28,8 @@ class ReadCodec final : public Codec {
 
   Response encode(const Call& call, Outcome&& outcome) override {
     auto* read = std::get_if<port::GetReply>(&outcome);
-    if (!endpoint_.route->result.empty()) return entry_response(request_, call, std::get<port::GetReply>(outcome), preview());
+    if (!endpoint_.route->result.empty())
+      return entry_response(request_, call, std::get<port::GetReply>(outcome), preview());
     Response response = read == nullptr ? represent(request_, manifest_)
                                         : represent(request_, std::move(*read), wants_bytes(), call.signer());
     if (is_v2() && response.status == 412) return error_response({ErrorCode::condition_failed, value_has_changed});
@@ -84,7 +85,7 @@ class WriteCodec final : public Codec {
           "the condition was not checked atomically, so a concurrent write may have passed it too: "
           "that needs an atomic key, or a bucket with atomic items";
     JsonText json = is_v2() ? json_of<documents::EntryWritten>(WrittenView{written, call.other_kind, warning})
- : json_as(results::Written(), WrittenView{.reply = written, .warning = warning});
+                            : json_as(results::Written(), WrittenView{.reply = written, .warning = warning});
     Response response = with_version(json_response(200, std::move(json)), {.version = written.version.value_or(0)});
     if (is_v2() || written.context.empty()) return response;
     return std::move(response).with("Starling-Context", to_base64(written.context));
@@ -104,7 +105,8 @@ class ListingCodec final : public Codec {
     std::optional<BytesView> bucket;
     if (const auto& query = endpoint_.target.query; query.contains("bucket")) bucket = query.at("bucket");
     const std::string_view document = endpoint_.route->result;
-    if (document == "EntryPage") return json_of<documents::EntryPage>(bucket, EntryViews{{page, call}, preview()}, page.cursor);
+    if (document == "EntryPage")
+      return json_of<documents::EntryPage>(bucket, EntryViews{{page, call}, preview()}, page.cursor);
     if (document == "EntryChanges") return json_of<documents::EntryChanges>(EntryViews{{page, call}, preview()}, page);
     if (document == "AtomicEntryPage")
       return json_of<documents::AtomicEntryPage>(bucket, AtomicEntryViews{{page, call}, preview()}, page.cursor);

@@ -20,7 +20,9 @@ constexpr std::string_view blanks = " \t\r\n";
 /// Decodes one item, and reports its first fault.
 class ItemReader {
  public:
-  ItemReader(const Json& json, std::string place, bool is_v2) : json_(json), is_v2_(is_v2) { item_.place = std::move(place); }
+  ItemReader(const Json& json, std::string place, bool is_v2) : json_(json), is_v2_(is_v2) {
+    item_.place = std::move(place);
+  }
 
   Result<BatchItem> read() && {
     if (const auto key = bytes_of_json(json_)) {
@@ -41,7 +43,8 @@ class ItemReader {
     // The result of a read has both, and `ttls_ms` is the exact one.
     if (!json_.contains("ttls_ms") && !shared_ttl_.empty())
       item_.ttls_ms.assign(item_.values.size(), shared_ttl_.front());
-    if (!(item_.ttls_ms.empty() && item_.own_ttls_ms.empty()) && !item_.expires_ms.empty()) return wrong("has a time to live and \"expires_ms\"");
+    if (!(item_.ttls_ms.empty() && item_.own_ttls_ms.empty()) && !item_.expires_ms.empty())
+      return wrong("has a time to live and \"expires_ms\"");
     if (const std::size_t times = item_.ttls_ms.size() + item_.expires_ms.size();
         times != 0 && times != item_.values.size())
       return wrong("needs one time per value");

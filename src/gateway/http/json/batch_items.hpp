@@ -22,7 +22,7 @@ struct BatchItem {
   std::vector<std::uint64_t> ttls_ms;     ///< one for each value, 0 for never; empty: the batch's
   std::vector<std::uint64_t> expires_ms;  ///< likewise, the deadlines of an export
   std::map<std::size_t, std::uint64_t> own_ttls_ms;  ///< of values that have their own, by index
-  bool has_large_value{};  ///< a value names a path in place of its bytes
+  bool has_large_value{};                            ///< a value names a path in place of its bytes
 };
 
 struct BatchItems {

@@ -17,9 +17,11 @@ struct Content : Document {
     JSON_FIELD("text", Text, if_set, value.text, "The value, if it is UTF-8");
     JSON_FIELD("base64", Opaque, unless_empty, value.binary, "The value, if it is not UTF-8");
     JSON_FIELD("truncated", Flag, unless_empty, value.truncated, "The parameter `preview` has cut it short");
-    JSON_FIELD("path", Text, unless_empty, value.path, "For a large value: the path at which any node serves its bytes");
+    JSON_FIELD("path", Text, unless_empty, value.path,
+               "For a large value: the path at which any node serves its bytes");
     JSON_FIELD("content_type", Text, unless_empty, value.type, "The type that it was written with");
-    JSON_FIELD("ttl_ms", Duration, unless_empty, value.ttl_ms, "The time left. An atomic key has it beside its version");
+    JSON_FIELD("ttl_ms", Duration, unless_empty, value.ttl_ms,
+               "The time left. An atomic key has it beside its version");
   }
 };
 
@@ -45,9 +47,12 @@ struct Entry : Document {
 struct EntryWritten : Document {
   static void fields(auto& visit, const WrittenView& written) {
     JSON_FIELD("siblings", Number, always, written.reply.siblings, "The number of values that the key has now");
-    JSON_FIELD("context", Opaque, unless_empty, written.reply.context, "For the next write. Absent if the writer has not seen all the values");
-    JSON_FIELD("version", Number, if_set, written.reply.version, "Only for an atomic item: its version, or 0 if it is absent");
-    JSON_FIELD("stand_ins", Array<Id>, unless_empty, written.reply.stand_ins, "The fallback nodes that keep a sloppy write");
+    JSON_FIELD("context", Opaque, unless_empty, written.reply.context,
+               "For the next write. Absent if the writer has not seen all the values");
+    JSON_FIELD("version", Number, if_set, written.reply.version,
+               "Only for an atomic item: its version, or 0 if it is absent");
+    JSON_FIELD("stand_ins", Array<Id>, unless_empty, written.reply.stand_ins,
+               "The fallback nodes that keep a sloppy write");
     JSON_FIELD("warning", Text, unless_empty, written.warning, "Says that the condition was not checked atomically");
     OtherKind::fields(visit, written.other_kind);
   }
@@ -75,7 +80,8 @@ struct EntryPage : Document {
 /// The changes that a watch has found.
 struct EntryChanges : Document {
   static void fields(auto& visit, const EntryViews& entries, const port::ScanReply& reply) {
-    JSON_FIELD("items", Array<ListedEntry>, always, entries, "The present state of each changed item. One that was deleted or has expired is not `found`");
+    JSON_FIELD("items", Array<ListedEntry>, always, entries,
+               "The present state of each changed item. One that was deleted or has expired is not `found`");
     JSON_FIELD("position", Opaque, always, reply.cursor, "For the next watch");
     JSON_FIELD("more", Flag, always, reply.more, "Further changes are waiting");
   }
@@ -172,7 +178,8 @@ struct HttpMember : Document {
     JSON_FIELD("zone", Text, always, member.update.zone, "Its zone");
     JSON_FIELD("state", MemberState, always, member.update.state, "Whether it runs");
     JSON_FIELD("self", Flag, always, member.self, "It is the answering node");
-    JSON_FIELD("url", OrNil<Text>, always, member.url, "Its scheme, host and port, which the nodes of a machine share. Null if none is known for this client");
+    JSON_FIELD("url", OrNil<Text>, always, member.url,
+               "Its scheme, host and port, which the nodes of a machine share. Null if none is known for this client");
   }
 };
 

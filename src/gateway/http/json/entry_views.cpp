@@ -60,7 +60,10 @@ EntryView EntryView::of(const Call& call, const port::GetReply& reply, std::size
 EntryView EntryViews::operator[](std::size_t index) const {
   if (packed != nullptr) {
     const auto& item = (*packed)[index];
-    return {.key = item.sort_key, .found = true, .values = {.preview = preview, .bare = item.value}, .context = packed->context(index)};
+    return {.key = item.sort_key,
+            .found = true,
+            .values = {.preview = preview, .bare = item.value},
+            .context = packed->context(index)};
   }
   const port::ScanReply::Item& item = items[index];
   EntryView entry{.collection = item.collection, .key = item.key, .found = !item.deleted};

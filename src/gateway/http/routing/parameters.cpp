@@ -123,7 +123,8 @@ Result<> pack_positional(wire::Packer& packer, const Option* option, const Endpo
   if (route->path.ends_with('}') && option == method->path_parameter()) {
     const auto rest = read_path_parameter(*route, target);
     if (!rest) return std::unexpected(rest.error());
-    wire::pack_bin(packer, option->type == protocol::Type::opaque ? BytesView(handle_in_path(*rest)) : BytesView(*rest));
+    wire::pack_bin(packer,
+                   option->type == protocol::Type::opaque ? BytesView(handle_in_path(*rest)) : BytesView(*rest));
   } else if (const auto parameter = find_in_query(endpoint, [&](const auto& one) { return one.option == option; })) {
     const auto given = target.query.find(std::string(parameter->name));
     if (given != target.query.end()) return pack_text(packer, *parameter, given->second);
@@ -151,7 +152,8 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
   if (parameter->option == &protocol::preview && read_natural(text) == 0U)
     return fail(ErrorCode::invalid, "preview must be at least 1");
   // A time that a program has computed must not make a value permanent by reaching 0.
-  if (parameter->option->type == protocol::Type::ttl && endpoint.route->is_v2() && (text == "0" || read_duration(text, 0)))
+  if (parameter->option->type == protocol::Type::ttl && endpoint.route->is_v2() &&
+      (text == "0" || read_duration(text, 0)))
     return fail(ErrorCode::invalid, "ttl is 0: give at least 1ms, or 'never' for a value that does not expire");
   wire::pack_str(packer, parameter->option->name);
   const bool is_id = parameter->option->type == protocol::Type::request_id;
@@ -208,7 +210,8 @@ Result<Operation> decode_target(const Request& request, const Endpoint& endpoint
   wire::BytesSink sink(params);
   wire::Packer packer(sink);
   // Monitors add cache busters to probes and documents, where no parameter can have a meaning.
-  const bool has_query = endpoint.route->is_v2() || endpoint.route->smaller_store || endpoint.route->path.starts_with("/v1/");
+  const bool has_query =
+      endpoint.route->is_v2() || endpoint.route->smaller_store || endpoint.route->path.starts_with("/v1/");
   packer.pack_array(static_cast<std::uint32_t>(method.parameters.size() + has_query));
   if (!has_query) return decode(method, params);
   for (const Option* parameter : method.parameters)

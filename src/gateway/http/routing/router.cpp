@@ -47,8 +47,8 @@ const std::vector<RouteRow>& routes_for(std::string_view path) {
 /// Returns whether a path of /v2 ends where its key should begin. fetch() sends that for the key ".".
 bool lacks_key(std::string_view path) {
   return path.ends_with('/') && std::ranges::any_of(routes_for(path), [&](const RouteRow& row) {
-    return row.fixed == path && row.route->is_v2() && row.route->path.ends_with("{key}");
-  });
+           return row.fixed == path && row.route->is_v2() && row.route->path.ends_with("{key}");
+         });
 }
 
 Response no_route(const Request& request, std::string_view path) {
@@ -117,13 +117,13 @@ std::optional<Response> check_headers(const Request& request, const Endpoint& en
   // Only a single value has an entity tag.
   const bool tagged = format == Format::value || format == Format::atomic;
   const bool unconditional = method.writes() && !method.has(protocol::context) && !method.has(protocol::if_version);
-  if ((tagged || format == Format::result) && unconditional &&
-      is_conditional(request))
+  if ((tagged || format == Format::result) && unconditional && is_conditional(request))
     return refuse(unchecked, "this request cannot be conditional: use If-Match and If-None-Match with PUT or DELETE");
   if (!tagged && ((request.has("if-match") && (!safe || request.field("if-match") != "*")) ||
                   (!safe && request.has("if-none-match"))))
     return refuse(
-        unchecked, "this address has no ETag: If-Match and If-None-Match apply to one key, or to the commit of an upload");
+        unchecked,
+        "this address has no ETag: If-Match and If-None-Match apply to one key, or to the commit of an upload");
   if (safe || method.permission == Permission::read) return std::nullopt;
   if (request.has("if-unmodified-since") && !request.has("if-match"))
     return refuse(unchecked, "values have no modification date: use If-Match with an ETag");

@@ -84,8 +84,7 @@ std::expected<BytesView, Refusal> Framing::next(BytesView& bytes) {
 /// Returns what is wrong with the text of a line; empty if it is valid.
 std::string_view Framing::check_line(std::string_view text) {
   const std::string_view after_name = skip_all(token_bytes, text);
-  if (!skip_all(line_bytes, after_name).empty())
-    return "a line has a bare CR or another control character";
+  if (!skip_all(line_bytes, after_name).empty()) return "a line has a bare CR or another control character";
   switch (expected_) {
     case Line::request:
       if (text.contains('\t')) return "the request line has a tab";

@@ -10,7 +10,9 @@ std::string path_of(const format::large::Manifest& value, const large::Signer& s
   return std::string(root) + "/large/" + to_base64url(signer.handle(value));
 }
 
-std::string path_of(const large::UploadToken& upload, std::string_view root) { return std::string(root) + "/uploads/" + to_base64url(encode(upload)); }
+std::string path_of(const large::UploadToken& upload, std::string_view root) {
+  return std::string(root) + "/uploads/" + to_base64url(encode(upload));
+}
 
 Bytes handle_in_path(std::string text) {
   std::ranges::replace(text, '-', '+');

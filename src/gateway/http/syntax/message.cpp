@@ -50,9 +50,9 @@ std::string format_date(WallTime now) {
   const std::uint64_t second = now.unix_ms / 1000 % 86'400;
   const auto name = [](std::string_view names, unsigned index) { return names.substr(3 * index, 3); };
   return fmt::format("Date: {}, {:02} {} {} {:02}:{:02}:{:02} GMT\r\n",
-                 name("SunMonTueWedThuFriSat", weekday(date).c_encoding()), unsigned{civil.day()},
-                 name("JanFebMarAprMayJunJulAugSepOctNovDec", unsigned{civil.month()} - 1), int{civil.year()},
-                 second / 3600, second / 60 % 60, second % 60);
+                     name("SunMonTueWedThuFriSat", weekday(date).c_encoding()), unsigned{civil.day()},
+                     name("JanFebMarAprMayJunJulAugSepOctNovDec", unsigned{civil.month()} - 1), int{civil.year()},
+                     second / 3600, second / 60 % 60, second % 60);
 }
 
 /// Returns the Date header, which is formatted once a second.
@@ -103,7 +103,8 @@ void append_head(Bytes& out, const Response& response, bool keep_alive, WallTime
   std::uint64_t length = 0;
   for (const Piece& piece : response.body)
     length += std::holds_alternative<Bytes>(piece) ? std::get<Bytes>(piece).size() : std::get<op::Read>(piece).length;
-  if (response.status != 204 && response.status != 304) out.append("Content-Length: ").append(std::to_string(length)).append("\r\n");
+  if (response.status != 204 && response.status != 304)
+    out.append("Content-Length: ").append(std::to_string(length)).append("\r\n");
   out += keep_alive ? "Connection: keep-alive\r\n\r\n" : "Connection: close\r\n\r\n";
 }
 

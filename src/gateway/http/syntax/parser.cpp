@@ -57,7 +57,7 @@ std::expected<Parser::Progress, Refusal> Parser::advance(BytesView& bytes) {
     const auto checked = framing_.next(bytes);
     if (!checked) return std::unexpected(checked.error());
     if (checked->empty()) continue;
-    in_fields && *checked != "\r\n" ? take_field(*checked) : execute(*checked);
+    in_fields&&* checked != "\r\n" ? take_field(*checked) : execute(*checked);
   }
   if (refusal_) return std::unexpected(*refusal_);
   return reached_;
