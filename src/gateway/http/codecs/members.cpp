@@ -9,7 +9,7 @@
 #include "gateway/http/json/entries.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/origin.hpp"
-#include "ring/codec.hpp"
+#include "ring/ring.hpp"
 
 namespace starling::gateway::http {
 
