@@ -173,6 +173,9 @@ enum class Bug : std::uint8_t {
   forgotten_write_repeated,
   late_deadline_counts,
   late_overwrite_takes_unread,
+  repeat_taken_for_first,
+  first_seen_renewed,
+  repeat_reads_again,
 
   // collections
   query_past_short_page,

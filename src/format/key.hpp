@@ -79,4 +79,10 @@ struct Key {
   friend bool operator==(const Key& a, const Key& b) { return a.token == b.token && a.bytes == b.bytes; }
 };
 
+/// Returns whether a delete has to write this key before it can free any space.
+inline bool precedes_delete(const Key& key) {
+  return key.kind == KeyKind::upload_entry ||
+         (key.kind == KeyKind::internal && key.key().starts_with(delete_record_prefix));
+}
+
 }  // namespace starling::ring

@@ -19,6 +19,10 @@ inline constexpr BytesView atomic_prefix = "a";
 /// Precedes the names of an item (item.hpp).
 inline constexpr BytesView item_prefix = "s";
 inline constexpr BytesView atomic_item_prefix = "t";
+/// Precedes the records of idempotency keys. Those of deletes are told apart, because a full node still takes them.
+inline constexpr BytesView idempotency_prefix = "k";
+inline constexpr BytesView write_record_prefix = "kw";
+inline constexpr BytesView delete_record_prefix = "kd";
 
 /// The size of every chunk of a value but the last.
 inline constexpr std::size_t chunk_bytes = 256 * 1024;

@@ -112,6 +112,11 @@ Epoch Node::epoch() const {
   return ring != nullptr ? ring->epoch() : Epoch{};
 }
 
+std::uint32_t Node::partitions() const {
+  const ring::Ring* ring = rooms_->stored_ring();
+  return ring != nullptr ? ring->partitions() : 0;
+}
+
 Result<> Node::check_users(Instant now, WallTime wall) const {
   if (const auto& cluster = rooms_->cluster) return cluster->policy_age.check(now, wall);
   return rooms_->config.users_stale_after && !policy().users.empty() ? admin::users_unconfirmed() : Result<>();

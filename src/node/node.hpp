@@ -56,6 +56,8 @@ class Node {
   const ring::Policy& policy() const;
   /// Returns that ring's epoch, or zero. The policy changes only when it does, so a driver compares it after steps.
   Epoch epoch() const;
+  /// Returns that ring's number of partitions, or zero.
+  std::uint32_t partitions() const;
   /// Fails with `not_ready` while that policy is too old to serve its users (admin::PolicyAge).
   Result<> check_users(Instant now, WallTime wall) const;
   /// Fails unless this node serves, and reaches a quorum for at least half of the keys.

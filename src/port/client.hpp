@@ -10,6 +10,7 @@
 #include "base/address.hpp"
 #include "base/boxed.hpp"
 #include "base/bytes.hpp"
+#include "base/cluster_time.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
@@ -60,6 +61,8 @@ struct PutRequest {
   std::uint64_t delay_ms{};                     ///< how long this attempt was in transit, if the client tells its time
   bool age_by_clocks{};                         ///< `retry_age_ms` compares two nodes' clocks, so it shortens no TTL
   bool compress = true;                         ///< false overrides the bucket's setting, which a chunk does not have
+  /// Completes an earlier attempt of this retry, and writes nothing new. Fails with `not_found` if none was applied.
+  bool only_repeats{};
 };
 /// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.
 struct TouchRequest {
@@ -161,6 +164,7 @@ struct GetReply {
   std::vector<std::uint64_t> ttls_ms{};  ///< the time left of each value, 0 for never; empty if none expires
   bool unanimous{};  ///< each replica that was read holds exactly these values
   std::optional<std::uint64_t> version{};  ///< of an atomic item; 0 if it is absent
+  ClusterTime time{};                      ///< at the end of the read
 };
 struct PutReply {
   std::uint32_t siblings{};

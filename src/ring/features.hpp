@@ -89,6 +89,8 @@ struct Feature {
   static constexpr ClusterFeature bucket_defaults{since("0.4.0"), {.subject = "bucket defaults"}};
   static constexpr ClusterFeature expiry{since("0.4.0"), {.subject = "expiring or last-write-wins values"}};
   static constexpr ClusterFeature atomic_keys{since("0.4.0"), {.subject = "atomic keys"}};
+  /// Their records are expiring values, which any replica since this release can store.
+  static constexpr ClusterFeature idempotency_keys{since("0.4.0"), {.subject = "writes with an Idempotency-Key"}};
   /// The ring names each member's machine.
   static constexpr ClusterFeature machines{since("0.4.0")};
   /// Members tell on request which ring they have.
@@ -129,6 +131,8 @@ struct Feature {
   static constexpr PeerFeature receipt_cache{since("0.6.0")};
   /// A replica confirms the digest of an atomic key (atomic/learner.hpp).
   static constexpr PeerFeature confirmed_reads{since("0.6.0")};
+  /// A UUID that an HTTP client sends as its request id becomes a single-use id.
+  static constexpr PeerFeature derived_request_ids{since("0.6.0")};
   /// The position of a watch names the history in which it is valid.
   static constexpr ClusterFeature watch_histories{since("0.6.0")};
   /// The ring numbers the slices of a machine's nodes (ring/slices.hpp). An older planner would ignore them.

@@ -14,6 +14,11 @@
 
 namespace starling::ring {
 
+/// Returns the partition of a token in a ring of so many.
+inline PartitionId partition_of(Token token, std::uint32_t partitions) {
+  return {static_cast<std::uint16_t>((static_cast<unsigned __int128>(token.value) * partitions) >> 64)};
+}
+
 inline constexpr std::uint32_t partitions_max = 4096;
 inline constexpr std::uint32_t replicas_max = 16;  ///< the longest preference list; Ring::make() and plan() refuse more
 inline constexpr std::size_t ancestors_max = 32;
@@ -89,9 +94,7 @@ class Ring {
   std::vector<NodeId> voters() const;
 
   /// token · Q / 2⁶⁴: partitions are in token order.
-  PartitionId partition_of(Token token) const {
-    return {static_cast<std::uint16_t>((static_cast<unsigned __int128>(token.value) * partitions_) >> 64)};
-  }
+  PartitionId partition_of(Token token) const { return ring::partition_of(token, partitions_); }
   /// The first and the last token of a partition.
   Token first_token(PartitionId partition) const;
   Token last_token(PartitionId partition) const;

@@ -108,7 +108,8 @@ class Driver final : public EventSink {
       .random = system_random,
       .older_member = [this](const ring::PeerFeature& feature) { return node_.older_member(feature.since.protocol); },
       .levels = [this] { return std::pair(node_.config().read, node_.config().write); },
-      .timeout = [this] { return node_.config().timeout; }};
+      .timeout = [this] { return node_.config().timeout; },
+      .partitions = [this] { return node_.partitions(); }};
   UserAccess users_{loop_, log_, node_, gateway_};
   gateway::redis::Server redis_{gateway_};
   FreedMemory freed_memory_;

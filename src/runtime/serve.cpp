@@ -153,7 +153,9 @@ gateway::http::Settings http_settings(const Settings& settings) {
   own_names.push_back(this_host());
   if (!settings.announce.http.empty()) own_names.push_back(settings.announce.http);
   own_names.insert(own_names.end(), settings.http.allowed_hosts.begin(), settings.http.allowed_hosts.end());
-  return {.hosts = std::move(own_names), .smaller_stores = settings.http.smaller_stores};
+  return {.hosts = std::move(own_names),
+          .smaller_stores = settings.http.smaller_stores,
+          .idempotency_window = settings.http.idempotency_window};
 }
 
 /// Several nodes may share a machine, and none of them has asked for the standard port.

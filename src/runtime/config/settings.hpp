@@ -54,6 +54,7 @@ struct Settings {
   } limits;
   struct {
     bool smaller_stores = true;
+    Duration idempotency_window = 1h;
     std::vector<std::string> allowed_hosts;
   } http;
   struct {

@@ -193,6 +193,10 @@ std::vector<Key> http_keys() {
           "http.smaller_stores", ChoiceForm<bool, KeyKind::flag>{{"true", true}, {"false", false}},
           [](auto& s) -> auto& { return s.http.smaller_stores; },
           "Enables the HTTP routes that are compatible with simpler stores: /put, /get, /set, /fetch and /query."),
+      key(
+          "http.idempotency_window", DurationForm{1s, 24h * 30},
+          [](auto& s) -> auto& { return s.http.idempotency_window; },
+          "How long an Idempotency-Key is remembered. Each write that has one stores a small record for this time."),
   };
 }
 
