@@ -9,6 +9,7 @@
 #include "base/release.hpp"
 #include "gateway/http/json/errors.hpp"
 #include "gateway/http/routing/authorization.hpp"
+#include "gateway/http/routing/idempotency_key.hpp"
 #include "gateway/http/routing/parameters.hpp"
 
 namespace starling::gateway::http {
@@ -115,6 +116,8 @@ std::optional<Response> Session::open() {
   const auto body = now_.codec->decode_head(now_.operation);
   if (!body) return error_response(body.error());
   now_.body = *body;
+  if (auto read = read_idempotency_key(parser_.request(), now_.endpoint, settings_, now_.operation); !read)
+    return error_response(read.error());
   return std::nullopt;
 }
 

@@ -16,6 +16,7 @@ namespace starling::gateway::http {
 struct Settings {
   std::vector<std::string> hosts{};  ///< names that the node answers to, besides localhost and IP addresses
   bool smaller_stores = true;
+  Duration idempotency_window = 1h;
   /// If set, returns a refusal for a route that this listener does not serve now.
   std::function<std::optional<Response>(std::string_view path)> check_path{};
   /// Caches the last Host that was allowed. Each connection has its own settings, and repeats its Host.
