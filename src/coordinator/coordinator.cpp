@@ -109,7 +109,10 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest&& request
   const auto start = [&](Request&& begun) {
     state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
   };
-  if (write.tombstone && write.context.empty()) {
+  if (request.only_repeats) {
+    const auto r = level_before_update(write, state_->config, view, state_->self);
+    start(InformedWrite(client, RepeatOnly{}, r, std::move(write)));
+  } else if (write.tombstone && write.context.empty()) {
     const auto r = level_before_delete(write, state_->config, view, state_->self);
     start(InformedWrite(client, Deletion{}, r, std::move(write)));
   } else if (flags == causal::overwrite_flag) {

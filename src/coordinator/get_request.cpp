@@ -33,7 +33,8 @@ Progress GetRequest::finish(Result<causal::Object>&& outcome, Step& step) {
                                             .context = std::move(context),
                                             .origins = std::move(found->origins),
                                             .ttls_ms = found->ttls_ms(step.view.time),
-                                            .unanimous = read_.unanimous()});
+                                            .unanimous = read_.unanimous(),
+                                            .time = step.view.time});
   else
     step.out.answer(client_, port::Failure{std::move(found.error()), {}});
   return Progress::finished;

@@ -222,6 +222,12 @@ Progress InformedWrite::decide(Expiry, causal::Object& current, Step& step) {
   return write_if(changes, step);
 }
 
+Progress InformedWrite::decide(RepeatOnly, const causal::Object&, Step& step) {
+  ensure(write_id_ != 0, "only a retry with a single-use id can be repeated");
+  if (read_.found_attempt()) return doubt(step);  // repeat() could not replicate it
+  return give_up({ErrorCode::not_found, "no attempt of the write has been applied"}, step);
+}
+
 void InformedWrite::cover(const causal::VersionVector& replaced, const Step& step) {
   write_.context = causal::seal_context(step.signing_secret(), write_.key.token, replaced);
 }

@@ -31,7 +31,9 @@ struct Touch {};
 struct Expiry {};
 /// Waits for the cluster's time. Only a retry reads, to find its earlier attempts.
 struct PlainPut {};
-using Intent = std::variant<Deletion, SavedValue, SavedState, Overwrite, Touch, Expiry, PlainPut>;
+/// Only looks for the earlier attempts of a retry.
+struct RepeatOnly {};
+using Intent = std::variant<Deletion, SavedValue, SavedState, Overwrite, Touch, Expiry, PlainPut, RepeatOnly>;
 
 /// The first stage of a write that needs the key's state or the cluster's time. Nothing is written if nothing would
 /// change.
@@ -92,6 +94,7 @@ class InformedWrite {
   Progress decide(Touch, const causal::Object& current, Step& step);
   Progress decide(Expiry, causal::Object& current, Step& step);
   Progress decide(PlainPut, const causal::Object&, Step& step) { return write_if(true, step); }
+  Progress decide(RepeatOnly, const causal::Object& current, Step& step);
   void cover(const causal::VersionVector& replaced, const Step& step);
   /// Continues with the write, or answers that there is nothing to write.
   Progress write_if(bool changes, Step& step);

@@ -27,18 +27,22 @@ page_text = configure_file(input: 'http/codecs/page_text.cpp.in', output: 'page_
 })
 
 # The entry point and all behind it. The simulator links these objects with its own core.
-gateway_core_lib = static_library('gateway_core',
+gateway_core_sound = static_library('gateway_core_sound',
   'operation/names.cpp', 'operation/operation.cpp', 'operation/precondition.cpp', 'operation/signature.cpp',
   'operation/upload_token.cpp',
   'state/access.cpp', 'state/active_uploads.cpp', 'state/budget.cpp', 'state/user_limits.cpp',
   'guard/audit.cpp', 'guard/conceal.cpp', 'guard/guard.cpp',
   'tasks/atomic_items.cpp', 'tasks/batch.cpp', 'tasks/collection_names.cpp', 'tasks/delete_range.cpp',
   'tasks/item_kind.cpp', 'tasks/one_step.cpp', 'tasks/other_kind.cpp', 'tasks/requests.cpp',
-  'tasks/scheduler.cpp', 'tasks/task.cpp',
+  'tasks/scheduler.cpp', 'tasks/task.cpp', 'tasks/idempotency_record.cpp', 'tasks/write_terms.cpp',
   'large/chunk_write.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp', 'large/find_end.cpp',
   'large/sweep.cpp', 'large/upload.cpp',
   'compat/older_export.cpp', 'compat/older_program.cpp',
-  'channel.cpp', 'conversation.cpp', 'execute.cpp',
+  'channel.cpp', 'conversation.cpp', 'execute.cpp', 'execute_once.cpp',
+  build_by_default: false, include_directories: src_include, dependencies: [port, fmt])
+gateway_planted = files('tasks/idempotent_write.cpp')
+gateway_core_lib = static_library('gateway_core', gateway_planted,
+  objects: gateway_core_sound.extract_all_objects(recursive: false),
   include_directories: src_include, dependencies: [port, fmt])
 
 gateway_lib = static_library('gateway', openapi, page_text,
@@ -54,7 +58,7 @@ gateway_lib = static_library('gateway', openapi, page_text,
   'http/json/results.cpp', 'http/json/entry_views.cpp', 'http/codecs/entries.cpp', 'http/codecs/members.cpp',
   'http/routing/authorization.cpp', 'http/routing/origin.cpp', 'http/routing/parameters.cpp', 'http/routing/router.cpp',
   'http/syntax/fields.cpp', 'http/syntax/framing.cpp', 'http/syntax/message.cpp', 'http/syntax/parser.cpp',
-  'http/syntax/handles.cpp', 'http/syntax/target.cpp',
+  'http/syntax/handles.cpp', 'http/syntax/target.cpp', 'http/routing/idempotency_key.cpp',
   link_with: gateway_core_lib,
   include_directories: src_include,
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),

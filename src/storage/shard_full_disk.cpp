@@ -11,15 +11,14 @@ namespace starling::storage {
 
 namespace {
 
-/// Selects the commands that may use the reserve. A failed attempt must leave them intact for the retry. An upload
-/// entry qualifies because its chunks are deleted only after it is marked.
+/// Selects the commands that may use the reserve. A failed attempt must leave them intact for the retry.
 struct MayUseReserve {
   bool operator()(const Put& put) const {
-    return put.may_use_reserve || put.sibling.tombstone || put.key.kind == ring::KeyKind::upload_entry;
+    return put.may_use_reserve || put.sibling.tombstone || ring::precedes_delete(put.key);
   }
   bool operator()(const Merge& merge) const {
     const auto object = causal::decode_filled_object(merge.object);
-    return object && (merge.may_use_reserve || !object->live() || merge.key.kind == ring::KeyKind::upload_entry);
+    return object && (merge.may_use_reserve || !object->live() || ring::precedes_delete(merge.key));
   }
   bool operator()(const SettleHints&) const { return true; }
   bool operator()(const MoveHints&) const { return true; }

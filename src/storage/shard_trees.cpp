@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage/bucket_index.hpp"
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
 
@@ -39,7 +40,11 @@ std::uint64_t Shard::count_keys() const {
   std::uint64_t values = 0;
   for (const Slot& slot : slots_) values += slot.index ? slot.index->tree().live() : 0;
   const std::uint64_t indexed = engine_->index_usage().rows;
-  return indexed == 0 ? values : indexed - std::min(indexed, count_tombstones());
+  const std::uint64_t live = indexed == 0 ? values : indexed - std::min(indexed, count_tombstones());
+  const BucketIndex* buckets = engine_->buckets().value_or(nullptr);
+  const Bytes records = ring::join_names(ring::reserved_bucket, ring::idempotency_prefix);
+  const auto space = buckets != nullptr ? buckets->find(records) : std::nullopt;
+  return space ? live - std::min(live, buckets->spaces()[*space].totals.keys) : live;
 }
 
 std::uint64_t Shard::count_tombstones() const {

@@ -31,6 +31,12 @@ std::uint32_t live_siblings(const causal::Object& object, causal::Dot written, s
   }));
 }
 
+/// The idempotency record of a delete may use the part of the index that is kept for replication.
+bool admits_new_key(const Engine& engine, const ring::Key& key) {
+  const bool is_delete_record = key.kind == ring::KeyKind::internal && ring::precedes_delete(key);
+  return is_delete_record ? engine.index_usage().admits_replication() : engine.index_usage().admits_put();
+}
+
 bool has_stray(const causal::Object& joined, const causal::VersionVector& seen_by_sender) {
   return joined.siblings.size() > 1 && std::ranges::any_of(joined.siblings, [&](const auto& sibling) {
            return names_single_write(sibling.request) && !seen_by_sender.covers(sibling.dot);
@@ -119,7 +125,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
     outcome = {.filled = causal::fill(std::move(stored), state.seen()), .dot = {}, .repeated = true};
   } else {
     // On a full disk these are put once more.
-    const bool repeats = put.may_use_reserve || put.key.kind == ring::KeyKind::upload_entry;
+    const bool repeats = put.may_use_reserve || ring::precedes_delete(put.key);
     causal::Sibling sibling = repeats ? put.sibling : std::move(put.sibling);
     outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_);
   }
@@ -147,7 +153,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   if (!stored) return std::unexpected(std::move(stored.error()));
   if (!*stored) return Result<Answer>(std::unexpected(std::move(stored->error())));
   auto& [object, exists, is_outline] = **stored;
-  if (!exists && !put.sibling.tombstone && !engine_->index_usage().admits_put())
+  if (!exists && !put.sibling.tombstone && !admits_new_key(*engine_, put.key))
     return Result<Answer>(fail(ErrorCode::disk_full, index_full_message));
   auto base = put.base.empty() ? Result<causal::Object>() : causal::decode_filled_object(put.base);
   if (!base) return Result<Answer>(std::unexpected(std::move(base.error())));

@@ -205,12 +205,20 @@ inline constexpr auto named_bucket = [](const auto& action) -> std::optional<Byt
   return std::nullopt;
 };
 
+/// A client's name for all attempts of one write, which need not state their age (tasks/idempotent_write.hpp).
+struct IdempotencyKey {
+  std::uint64_t hash{};
+  Duration window{};     ///< for how long it is remembered
+  bool is_request_id{};  ///< a different write that reuses it is then a write of its own, and is not refused
+};
+
 struct Operation {
   const Method* method{};
   Options options{};
   Action action{};
   /// Set if the value of a Put or UploadWrite follows through Channel::write(): its expected size, or 0 if unknown.
   std::optional<std::uint64_t> streamed{};
+  std::optional<IdempotencyKey> idempotency_key{};
 };
 
 /// The part of an operation that comes back with its result.
@@ -262,6 +270,7 @@ struct Conflict {
   Error error;
   std::optional<std::uint64_t> offset{};  ///< of an upload: where it has to resume
   std::optional<port::GetReply> current{};  ///< of a condition on a key: the state that has failed it
+  bool key_reused{};                      ///< the idempotency key belongs to another write
 };
 
 template <class... Replies>

@@ -35,6 +35,8 @@ struct Gateway {
   std::function<std::pair<QuorumLevel, QuorumLevel>()> levels = [] { return std::pair<QuorumLevel, QuorumLevel>(); };
   /// Returns its `quorum.timeout`.
   std::function<Duration()> timeout = [] { return Duration(2s); };
+  /// Returns the cluster's number of partitions, which never changes; 0 while the node is in no cluster.
+  std::function<std::uint32_t()> partitions = [] { return 1U; };
   /// Fails while the node's list of users is too old to serve them.
   std::function<Result<>()> check_users = [] { return Result<>(); };
   /// Is called at most once per second and connection.

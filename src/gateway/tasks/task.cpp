@@ -24,6 +24,7 @@ RetryRule rule_for(Purpose purpose) {
   switch (purpose) {
     case Purpose::client:
     case Purpose::wait:
+    case Purpose::idempotency_record:
     case Purpose::optional: return {.attempts = 1};
     case Purpose::upload_record: return {.attempts = 5};
     case Purpose::chunk: return {.attempts = 5, .timeout = 10s};
@@ -77,6 +78,7 @@ void Task::forward(port::ClientRequest&& request) {
 
 void Task::attempt(port::ClientRequest&& request, Step&& step) {
   ++steps_;
+  step.stage = stage_;
   if (++step.attempts < rule_for(step.purpose).attempts) step.retry = std::make_unique<port::ClientRequest>(request);
   scheduler_.send(std::move(request), std::move(step));
 }
@@ -85,6 +87,7 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
   --steps_;
   // A late reply only releases the task: its continuation could produce a second result.
   if (finished_) return end_if_idle();
+  if (step.stage != stage_) return;
   gateway().budget.note_reply(step.charge, reply);
   if (auto* failure = std::get_if<port::Failure>(&reply)) {
     ErrorCode& code = failure->error.code;
@@ -199,6 +202,10 @@ bool Task::emit(std::size_t index, port::ClientReply&& reply, BytesView key) {
 void Task::emit(Data data) { scheduler_.receiver_.on_part(call_, 0, std::move(data)); }
 
 void Task::finish(Outcome&& outcome) {
+  if (on_result_) {
+    ++stage_;
+    return std::exchange(on_result_, nullptr)(std::move(outcome));
+  }
   ensure(!std::exchange(finished_, true), "an operation has one result");
   stop_download();
   std::erase(scheduler_.blocked_, this);

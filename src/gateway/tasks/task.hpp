@@ -19,7 +19,7 @@ using Then = std::function<void(Results...)>;
 
 /// What a core request is for. Selects a row of the retry table in task.cpp. `wait` is a client's request that is
 /// mostly idle, so that thousands can share a connection. `optional` delays a result that does not depend on it.
-enum class Purpose : std::uint8_t { client, wait, upload_record, chunk, sweep, optional };
+enum class Purpose : std::uint8_t { client, wait, upload_record, idempotency_record, chunk, sweep, optional };
 
 /// A running operation, of one step or many. Each step names its continuation, and none runs after the task has
 /// finished.
@@ -82,6 +82,8 @@ class Task {
   void finish_with(port::ClientReply&& reply);
   /// Finishes with an error, or calls `on_failure` if that is set.
   void fail(Error error);
+  /// Passes the next result to `then` instead of the client. The task goes on, without the steps then in flight.
+  void divert_result(Then<Outcome&&> then) { on_result_ = std::move(then); }
 
   Then<> on_failure;
   /// Of the client's write. An upload's records and chunks fall back to it while no majority can be reached.
@@ -96,6 +98,7 @@ class Task {
     Purpose purpose{};
     Then<port::ClientReply&&> then;
     int attempts{};
+    int stage{};
     std::unique_ptr<port::ClientRequest> retry{};  ///< a copy, unless this is the last attempt
     Charge charge{};
   };
@@ -121,6 +124,8 @@ class Task {
   std::size_t body_wanted_ = 1;
   Then<> on_body_;
   Then<> on_reader_;
+  Then<Outcome&&> on_result_;
+  int stage_{};  ///< counts the diverted results
   bool body_ended_{};
   bool downloading_{};
   bool finished_{};
