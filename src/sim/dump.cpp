@@ -12,6 +12,7 @@
 #include "ring/ring.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/history.hpp"
+#include "sim/workloads/fetch_clients.hpp"
 #include "sim/workloads/file_clients.hpp"
 #include "sim/world/keys.hpp"
 #include "sim/world/rings.hpp"
@@ -75,7 +76,8 @@ class Dumping {
         // Tombstones must add nothing.
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
-        if (row.key.bucket() == FileClients::bucket || !ring::holds_plain_values(row.key.kind)) {
+        const BytesView bucket = row.key.bucket();
+        if (bucket == FileClients::bucket || bucket == FetchClients::bucket || !ring::holds_plain_values(row.key.kind)) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }

@@ -9,13 +9,19 @@ core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash
 sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [
-    base_lib, format_lib, ring_lib, wire_lib, port_lib, node_sound, gateway_core_lib, gateway_redis_lib, backup_core_lib,
+    base_lib, format_lib, ring_lib, wire_lib, port_lib, node_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
     redis_format_lib, redis_lua_lib, redis_lib,
     causal_sound, storage_sound, links_sound, request_protocols_sound, cluster_protocols_sound]
   core_objects += room.extract_all_objects(recursive: false)
 endforeach
+if is_variable('llhttp_lib')
+  core_objects += llhttp_lib.extract_all_objects(recursive: false)
+  core_headers += llhttp.partial_dependency(includes: true)
+else
+  core_headers += llhttp
+endif
 planted_core_lib = static_library('planted_core',
-  causal_planted, storage_planted, links_planted, protocols_planted, node_planted,
+  causal_planted, storage_planted, links_planted, protocols_planted, node_planted, gateway_planted,
   objects: core_objects,
   include_directories: src_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
 
@@ -30,6 +36,7 @@ sim_lib = static_library('sim',
   'workloads/archivist.cpp', 'workloads/atomic_clients.cpp', 'workloads/atomic_workload.cpp',
   'workloads/backup_client.cpp', 'workloads/clients.cpp', 'workloads/collection_clients.cpp',
   'workloads/expiry_clients.cpp', 'workloads/file_clients.cpp', 'workloads/lost_votes.cpp', 'workloads/maintenance.cpp',
+  'workloads/fetch_clients.cpp', 'workloads/http_client.cpp',
   'workloads/open_load.cpp', 'workloads/orchestrator.cpp', 'workloads/pipeline_clients.cpp',
   'workloads/redis_client.cpp', 'workloads/removed_users.cpp', 'workloads/user_admins.cpp', 'workloads/workload.cpp',
   'world/agenda.cpp', 'world/clock.cpp', 'world/connection.cpp', 'world/directory.cpp', 'world/disk.cpp',

@@ -22,6 +22,7 @@
 #include "sim/workloads/clients.hpp"
 #include "sim/workloads/collection_clients.hpp"
 #include "sim/workloads/expiry_clients.hpp"
+#include "sim/workloads/fetch_clients.hpp"
 #include "sim/workloads/file_clients.hpp"
 #include "sim/workloads/lost_votes.hpp"
 #include "sim/workloads/maintenance.hpp"
@@ -154,6 +155,7 @@ class Trial {
     if (setting_.atomic && config_.seed % 2 == 0) pipelines_.start(world_.now() + lasting());
     if (setting_.expiry) expiring_.start(world_.now() + lasting(), config_.maintenance);
     if (setting_.collections) collections_.start(world_.now() + lasting(), config_.maintenance);
+    if (config_.http) fetches_.start(world_.now() + lasting());
     admins_.start(world_.now() + lasting());
     watch();
     if (setting_.supervised) supervise();
@@ -254,6 +256,7 @@ class Trial {
     admins_.verify(config_.recovery);
     collections_.verify(config_.recovery, plain_);
     atomics_.verify(config_.recovery);
+    if (config_.http) fetches_.verify(conditions_.clocks());
   }
 
   /// Clients do, and those that had stopped are started again, as a service manager would.
@@ -348,6 +351,7 @@ class Trial {
   Archivist archivist_{world_, files_, history_, config_.seed};
   ExpiryClients expiring_{world_, clients_, config_.seed};
   CollectionClients collections_{world_, clients_, history_, config_.seed};
+  FetchClients fetches_{world_, config_.seed, plain_};
   UserAdmins admins_{world_, config_.seed, plain_};
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
   gateway::redis::Settings redis_{.pipeline_per_key = config_.seed % 8 == 0};

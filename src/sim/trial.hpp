@@ -33,6 +33,7 @@ struct TrialConfig {
   std::optional<bool> collections{};  ///< whether clients use them; without it the seed decides
   std::uint32_t replicas = 3;
   bool machines{};  ///< machines of several nodes fail, stop, join and leave as a whole
+  bool http{};      ///< FetchClients work too; implies `data_model`
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the
   /// same either way.
   std::optional<std::set<std::size_t>> only;

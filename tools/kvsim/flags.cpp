@@ -67,6 +67,8 @@ void add_what(CLI::App& app, Plan& plan) {
   app.add_flag("--scaling", plan.scaling, "Reconcile wanted members that change at random, under crashes and cuts")
       ->excludes("--nodes", "--ring-changes", "--backups", "--data-model", "--collections", "--maintenance",
                  "--lost-state", "--replicas", "--pressure", "--all-options");
+  app.add_flag("--http", plan.http, "Add HTTP clients that repeat their writes with an Idempotency-Key")
+      ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--machines", plan.machines, "Run 6 to 9 nodes on 3 or 4 machines, which also fail and join as a whole")
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_option_function<std::string>(

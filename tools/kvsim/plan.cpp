@@ -48,10 +48,12 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
                           .collections = collections,
                           .replicas = replicas,
                           .machines = machines,
+                          .http = http,
                           .only = only,
                           .stop_after = stop_after,
                           .keeps_log = log};
   if (all_options) draw_options(config);
+  if (all_options) config.http = config.data_model && Random(~of_seed * 113).chance(1, 3);
   if (all_options && collections) {
     config.collections = collections;
     config.pressure = false;  // such a run has clients of its own
@@ -71,6 +73,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.lost_state) command += " --lost-state";
   if (trial.maintenance) command += " --maintenance";
   if (trial.machines) command += " --machines";
+  if (trial.http) command += " --http";
   if (trial.pressure) command += " --pressure";
   if (trial.scaling) command += " --scaling";
   if (trial.collections) command += *trial.collections ? " --collections" : " --no-collections";

@@ -26,6 +26,7 @@ struct Plan {
   bool backups{};
   bool data_model{};
   bool lost_state{};
+  bool http{};
   bool maintenance{};
   bool pressure{};
   bool scaling{};

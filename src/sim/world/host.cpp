@@ -56,6 +56,7 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
   gateway_->older_member = [this](const ring::PeerFeature& feature) {
     return up() ? node_->older_member(feature.since.protocol) : "";
   };
+  gateway_->partitions = [this] { return up() ? node_->partitions() : 0; };
   disk_.on_answered = [this](port::Ticket ticket, Result<storage::Answer> answer) {
     stored_.emplace_back(port::StorageAnswered{ticket, std::move(answer)});
   };

@@ -1,0 +1,41 @@
+#include <array>
+
+#include "histories.hpp"
+#include "idempotency_scene.hpp"
+
+namespace starling::sim {
+namespace {
+
+/// The write is applied at its step `written_at`, and cut off. It is repeated once the replicas have forgotten it.
+std::vector<Violation> repeat_after_restart(const HttpRequest& write, std::size_t written_at) {
+  IdempotencyScene scene;
+  scene.http(0, {"PUT", "/v1/kv/k", "old"});
+  scene.http(0, write.with("Idempotency-Key", "a"), written_at);
+  REQUIRE(scene.value("/v1/kv/k") == write.body);
+  scene.http(1, {"PUT", "/v1/kv/k?replace", "newer"});
+  scene.restart_all();
+  scene.http(2, write.with("Idempotency-Key", "a"));
+  if (scene.value("/v1/kv/k") == "newer") return {};
+  return {{"idempotency", "a repeat has replaced a newer value"}};
+}
+
+std::vector<Violation> forgotten_http_overwrite() {
+  return repeat_after_restart({"PUT", "/v1/kv/k?replace", "mine"}, 4);
+}
+
+std::vector<Violation> forgotten_conditional_write() {
+  return repeat_after_restart(HttpRequest{"PUT", "/v1/kv/k", "mine"}.with("If-Match", "*"), 5);
+}
+
+}  // namespace
+
+std::span<const PlantedHistory> idempotency_histories() {
+  static constexpr auto histories = std::to_array<PlantedHistory>({
+      {Bug::repeat_taken_for_first, "idempotency", "all nodes restart before a repeat", forgotten_http_overwrite},
+      {Bug::first_seen_renewed, "idempotency", "all nodes restart before a repeat", forgotten_http_overwrite},
+      {Bug::repeat_reads_again, "idempotency", "all nodes restart before a repeat", forgotten_conditional_write},
+  });
+  return histories;
+}
+
+}  // namespace starling::sim
