@@ -108,7 +108,7 @@ class Guides(harness.SystemTest):
         for peer in peers:
             peer.process.send_signal(signal.SIGSTOP)
         language, text = in_doubt
-        self.run_block(language, text.replace("?", "?timeout=2s&"))  # the default, which the harness has raised
+        self.run_block(language, text.replace("order-7", "order-7?timeout=2s"))  # the harness has raised the default
         for peer in peers:
             peer.process.send_signal(signal.SIGCONT)
         self.run_until_it_matches(retry)

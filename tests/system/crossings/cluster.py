@@ -20,7 +20,7 @@ from lab.security import ClusterKey, Login
 
 HINTS_MAX = 150  # more than one round leaves
 SETTINGS = {**harness.UNHURRIED, "quorum.timeout": "60s", "cluster.partitions": 16, "cluster.init": "false",
-            "cluster.join": "manual", "listen.http": "", "storage.cache": "16MiB", "handoff.max_hints": HINTS_MAX}
+            "cluster.join": "manual", "storage.cache": "16MiB", "handoff.max_hints": HINTS_MAX}
 ZONES = "abca"  # so the second and the third node hold every partition
 TRANSIENT = ("NOT_READY", "OVERLOADED", "UNAVAILABLE", "TIMED_OUT", "STALE_RING", "CONNECTION_LOST")
 ADMIN = "tester"
@@ -64,8 +64,9 @@ class Column:
 
 class Node(harness.Node):
     def __init__(self, root, name, **settings):
-        self.redis = next(PORTS)
-        super().__init__(root, name, **{"listen.redis": f"127.0.0.1:{self.redis}", **settings})
+        self.redis, self.http = next(PORTS), next(PORTS)
+        listeners = {"listen.redis": f"127.0.0.1:{self.redis}", "listen.http": f"127.0.0.1:{self.http}"}
+        super().__init__(root, name, **listeners | settings)
         self.address = self.settings["listen.client"]
         self.config = self.directory / "kvnode.toml"
         self.connection = None

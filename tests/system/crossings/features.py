@@ -1,16 +1,19 @@
 """The rows of the table."""
 
 import concurrent.futures
+import contextlib
 import hashlib
+import http.client
 import os
 import secrets
 import struct
+import urllib.parse
 
 import redis_harness
 from crossings.cluster import ADMIN, TRANSIENT, Cluster, eventually
 from crossings.truth import HOUR, INLINE_MAX, deadline_of, expect, now_ms
 from harness import wait_until
-from lab.nodes import Client, RpcError, looks
+from lab.nodes import KVNODE, PATIENCE, Client, RpcError, looks
 from starling import _placement
 
 FEATURES = []
@@ -161,6 +164,41 @@ class AtomicKeys(Feature):
         expect(bucket.write("atomic.add", "counter", 1, request_id=request_id)[b"value"], total, "the counter")
         bucket.record_atomic("counter", b"%d" % total, None)
         cluster.truth.held[self.name, cluster.prefix] = cluster.name, request_id, total
+
+
+class IdempotencyKeys(Feature):
+    name = "idempotency"
+
+    def post(self, node, target, body, key):
+        headers = {"Authorization": f"Bearer {node.login.token}", "Idempotency-Key": key}
+        for _ in looks(every=0.2):
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.http, PATIENCE)) as connection:
+                connection.connect()
+                connection.sock = node.login.secure(connection.sock)
+                connection.request("POST", f"{target}&bucket={self.name}", body, headers)
+                response = connection.getresponse()
+                answer = response.read()
+            if response.status < 500:
+                break
+        expect(response.status, 200, f"{target} answers {answer}")
+        return answer
+
+    def write(self, cluster, number):
+        """Overwrites a key and counts. Then repeats the previous round's requests, which must change nothing."""
+        nodes = [node for node in (cluster.coordinator() for _ in cluster.members) if node.program == KVNODE]
+        if not nodes:  # older releases ignore the header
+            return
+        bucket, key = cluster.bucket(self.name), urllib.parse.quote(cluster.prefix + "key")
+        content, total = bucket.fresh("key"), 1 + (int(bucket.register("key").content) if bucket.register("key") else 0)
+        requests = [(f"/v1/kv/{key}?replace", content, secrets.token_hex()),
+                    (f"/v1/atomic/{key}?add=1", None, secrets.token_hex())]
+        answers = {request: self.post(nodes[0], *request) for request in requests}
+        bucket.record_put("key", content, None, now_ms(), {"replace": True})
+        bucket.record_atomic("key", b"%d" % total, None)
+        origin, earlier = cluster.truth.held.get((self.name, cluster.prefix), (None, {}))
+        for request, answer in (answers | (earlier if origin == cluster.name else {})).items():
+            expect(self.post(nodes[-1], *request), answer, "the answer to a repeat")
+        cluster.truth.held[self.name, cluster.prefix] = cluster.name, answers
 
 
 class Locks(Feature):
