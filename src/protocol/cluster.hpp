@@ -149,7 +149,7 @@ inline constexpr Method cluster_methods[]{
   {.name = "node.metrics", .since = "0.2.0", .permission = Permission::monitor, .effect = Effect::reads,
    .target = Target::node, .help = "Read the metrics for Prometheus",
    .routes = {{{"GET", "HEAD"}, "/metrics", Format::metrics}}, .rpc = false},
-  {.name = "node.documents", .since = "0.2.0", .permission = Permission::monitor, .effect = Effect::reads,
+  {.name = "node.documents", .since = "0.2.0", .permission = Permission::login, .effect = Effect::reads,
    .target = Target::node, .help = "Fetch the status page, or the OpenAPI description",
    .routes = {{{"GET", "HEAD"}, "/", Format::page}, {{"GET", "HEAD"}, "/openapi.json", Format::openapi}}, .rpc = false},
 };

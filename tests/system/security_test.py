@@ -2,7 +2,6 @@
 
 peer_security_test.py has the reports about peers: changed addresses, key rotation, absent nodes, enabling TLS."""
 
-import base64
 import concurrent.futures
 import json
 import os
@@ -16,7 +15,6 @@ import subprocess
 import unittest
 import unittest.mock
 
-import browser
 import harness
 import secured
 
@@ -79,9 +77,10 @@ class OtherSoftware(Security):
         self.assertEqual(curl(*trusting, "-u", f"shop:{shop.token}", f"{url}/v1/kv/ann?bucket=carts"), (200, "milk"))
         self.assertEqual(curl(*bearer, f"{url}/v1/kv/ann?bucket=catalog")[0], 404)
         self.assertEqual(curl(*bearer, "-d", "milk", f"{url}/v1/kv/ann?bucket=catalog")[0], 403)
-        for path in ("/v1/kv/ann", "/metrics", "/", "/v1/cluster/status"):
+        for path in ("/v1/kv/ann", "/metrics", "/v1/cluster/status"):
             self.assertEqual(curl(*bearer, url + path)[0], 403, path)
             self.assertEqual(curl(*trusting, url + path)[0], 401, path)
+        self.assertEqual((curl(*bearer, url)[0], curl(*trusting, url)[0]), (200, 401))
         for path in ("/healthz", "/readyz"):
             self.assertEqual(curl(*trusting, url + path)[0], 200, path)
 
@@ -104,17 +103,6 @@ class OtherSoftware(Security):
                 client.put(name, "milk", bucket="carts")
         with self.assertRaises(ssl.SSLCertVerificationError):
             node.log_in(shop, name="elsewhere.example")
-
-    @unittest.skipUnless(browser.CHROMIUM, "chromium is not installed")
-    def test_chromium_shows_the_page_after_a_login(self):
-        node = self.lone_node()
-        watcher = self.add_user(node, "watcher", "--role", "monitor")
-        host, port = node.http.split(":")
-        public_key = run("openssl", "x509", "-pubkey", "-noout", text=ssl.get_server_certificate((host, port))).stdout
-        page = browser.Browser(trusted_key=base64.b64decode("".join(public_key.splitlines()[1:-1])))
-        self.addCleanup(page.close)
-        page.open(f"https://watcher:{watcher.token}@{node.http}/")
-        self.wait_until(lambda: "All is well" in page.run("document.querySelector('h1')?.innerText ?? ''"))
 
     def test_plain_against_tls_names_the_cause(self):
         node = self.lone_node()

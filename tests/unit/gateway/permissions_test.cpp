@@ -19,7 +19,8 @@ using Via = Caller::Via;
 std::map<std::string, Names> expected_callers() {
   const Names everybody = "backup monitor nothing other read_all reader write_all writer";
   const std::vector<std::pair<Names, Names>> rows{
-      {"ping hello cluster.ring cluster.http_members node.info node.health node.ready bucket.list", everybody},
+      {"ping hello cluster.ring cluster.http_members node.documents node.info node.health node.ready bucket.list",
+       everybody},
       {"kv.get kv.exists kv.mget kv.scan kv.read atomic.get atomic.watch atomic.scan",
        "reader writer read_all write_all backup"},
       {"item.get item.query item.count item.watch item.scan item.collections",
@@ -32,7 +33,7 @@ std::map<std::string, Names> expected_callers() {
       {"backup.read backup.write backup.get backup.put backup.atomic_put user.list", "backup"},
       {"backup.summary backup.read_ranges backup.finished backup.delete backup.atomic_get backup.atomic_delete",
        "backup"},
-      {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics node.documents", "monitor"},
+      {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics", "monitor"},
       {"cluster.can_stop", "monitor"},
       {"cluster.relabel cluster.regroup cluster.recover cluster.replicas cluster.reconcile", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
