@@ -15,6 +15,45 @@
 /// What a Client learns about the cluster and its nodes.
 namespace starling::api {
 
+/// The requests for data that were answered in the last ten seconds.
+struct RequestLoad {
+  std::uint64_t requests{};
+  std::uint64_t failed{};           ///< for lack of replicas, time or a working disk
+  std::uint64_t shed{};             ///< refused as overloaded
+  std::chrono::microseconds p50{};  ///< the latencies are estimated only for the whole cluster
+  std::chrono::microseconds p99{};
+
+  using Bindings = BoundMembers<&RequestLoad::requests, &RequestLoad::failed, &RequestLoad::shed, &RequestLoad::p50,
+                                &RequestLoad::p99>;
+};
+
+/// A node's RepairStatus in brief.
+struct RepairSummary {
+  std::uint64_t pairs{};     ///< the other replicas of all its partitions
+  std::uint64_t verified{};  ///< within the repair interval
+  std::uint64_t differing{};
+  std::uint64_t fetched_bytes{};
+
+  using Bindings = BoundMembers<&RepairSummary::pairs, &RepairSummary::verified, &RepairSummary::differing,
+                                &RepairSummary::fetched_bytes>;
+};
+
+/// The writes that the other members keep for a member that has missed them.
+struct MemberLag {
+  std::uint64_t hints{};
+  std::chrono::milliseconds age{};
+
+  using Bindings = BoundMembers<&MemberLag::hints, &MemberLag::age>;
+};
+
+/// Something that has happened in the cluster, written for people.
+struct ClusterEvent {
+  std::uint64_t time_ms{};  ///< since 1970
+  std::string text{};
+
+  using Bindings = BoundMembers<&ClusterEvent::time_ms, &ClusterEvent::text>;
+};
+
 /// The resources that one node uses.
 struct Usage {
   std::uint64_t keys{};                            ///< an estimate; each chunk of a large value counts as a key
@@ -28,6 +67,9 @@ struct Usage {
   /// The values that entered the cluster at this node since its start, before and after compression.
   std::uint64_t written_bytes{};
   std::uint64_t written_stored_bytes{};
+  std::optional<RequestLoad> load{};      ///< absent before release 0.6.0
+  std::string overload{};                 ///< the resource for which it sheds load, such as "its disk"
+  std::optional<RepairSummary> repair{};  ///< absent before release 0.6.0
 
   using Bindings = BoundMembers<&Usage::keys, &Usage::data_bytes, &Usage::disk_free_bytes, &Usage::memory_bytes,
                                 &Usage::memory_limit_bytes, &Usage::index_entries, &Usage::index_capacity,
@@ -95,6 +137,7 @@ struct Member {
   std::optional<Usage> usage{};
   std::optional<Security> security{};  ///< arrives with `usage`; absent before release 0.4.0
   std::string machine{};               ///< empty if it names none
+  std::optional<MemberLag> lag{};      ///< only in a Status, if hints wait for it
 
   using Bindings = BoundMembers<&Member::id, &Member::name, &Member::zone, &Member::state, &Member::peer_address,
                                 &Member::client_address, &Member::generation, &Member::incarnation, &Member::weight,
@@ -168,6 +211,8 @@ struct Status {
         BoundMembers<&CollectionSize::bucket, &CollectionSize::name, &CollectionSize::items, &CollectionSize::bytes>;
   };
   std::vector<CollectionSize> collections{};  ///< only large ones, the largest first
+  std::optional<RequestLoad> load{};          ///< of all members that have reported
+  std::vector<ClusterEvent> events{};         ///< the latest 100, oldest first
 
   using Bindings =
       BoundMembers<&Status::ready, &Status::cluster_id, &Status::epoch, &Status::replicas, &Status::partitions,

@@ -200,6 +200,8 @@ struct MemberInfo {
   bool self{};
   bool slow_disk{};
   std::optional<wire::Usage> usage{};  ///< only in a status, and only if the member has reported it lately
+  std::optional<wire::Backlog> lag{};  ///< only in a status: the hints that all members keep for it, if any
+  bool disconnected{};                 ///< only in a status: it is alive, but this node has no connection to it
 };
 struct MembersReply {
   std::vector<MemberInfo> members;
@@ -217,6 +219,11 @@ struct Problem {
 struct Reach {
   NodeId node;
   std::vector<NodeId> missed;
+};
+/// The sum of the loads that the members have reported.
+struct ClusterLoad : wire::RequestLoad {
+  Duration p50{};
+  Duration p99{};
 };
 struct StatusReply {
   bool ready{};
@@ -243,6 +250,8 @@ struct StatusReply {
   std::optional<std::uint64_t> users_age_ms{};   ///< of this node's list of users, if it has any
   std::vector<Garbage> garbage{};
   std::vector<LargeCollection> collections{};  ///< by falling bytes; their warnings are not among `warnings`
+  std::optional<ClusterLoad> load{};
+  std::vector<wire::ClusterEvent> events{};  ///< oldest first
 
   bool passes_probe() const { return ready && unready.empty(); }
 };

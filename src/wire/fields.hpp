@@ -209,12 +209,16 @@ auto fields(Of<Security> auto& m) {
 auto fields(Of<UnreferencedChunks> auto& m) { return std::tie(m.replaced_bytes, m.other_bytes, m.counted_ms); }
 auto fields(Of<storage::CollectionSize> auto& m) { return std::tie(m.bucket, m.name, m.token, m.items, m.bytes); }
 auto fields(Of<Backlog> auto& m) { return std::tie(m.member, m.hints, m.age_ms); }
+auto fields(Of<RequestLoad> auto& m) { return std::tie(m.requests, m.failed, m.shed, m.latencies); }
+auto fields(Of<RepairSummary> auto& m) { return std::tie(m.pairs, m.verified, m.differing, m.fetched_bytes); }
+auto fields(Of<ClusterEvent> auto& m) { return std::tie(m.time_ms, m.id, m.text); }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
               since(5, m.tombstones), since(5, m.expired), since(5, m.hints), since(5, m.chunks), since(5, m.warnings),
               since(5, m.written_bytes), since(5, m.written_stored_bytes), since(5, m.collections),
-              since(6, m.overload), since(6, m.backlogs), since(6, m.transfer_stalled_ms));
+              since(6, m.overload), since(6, m.backlogs), since(6, m.transfer_stalled_ms), since(6, m.load),
+              since(6, m.repair));
 }
 auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
@@ -224,7 +228,7 @@ constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) {
   return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering),
               since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey),
-              since(5, m.ring_pending), since(5, m.token_uses));
+              since(5, m.ring_pending), since(5, m.token_uses), since(6, m.events_digest), since(6, m.events));
 }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }

@@ -309,6 +309,8 @@ struct Reach {
   std::uint64_t survey{};  ///< numbers a question; the reply repeats it
   bool ring_pending{};     ///< the sender is proposing a next ring, or has accepted one
   std::vector<TokenUse> token_uses{};  ///< only in the reply to a survey
+  std::uint64_t events_digest{};       ///< of the sender's health::EventLog
+  std::vector<ClusterEvent> events{};  ///< that log, unless the receiver is known to have the same
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (health/observe/slow_disks.hpp).

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -37,6 +39,37 @@ struct Backlog {
   friend bool operator==(const Backlog&, const Backlog&) = default;
 };
 
+/// The requests for data that a node has answered in the last `period_seconds`.
+struct RequestLoad {
+  static constexpr std::uint64_t period_seconds = 10;
+  /// The upper bounds of the latency buckets, in seconds. A further bucket has the slower requests.
+  static constexpr std::array latency_bounds{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05,
+                                             0.1,    0.25,  0.5,    1.0,   2.5,  5.0,   10.0};
+
+  std::uint64_t requests{};
+  std::uint64_t failed{};                  ///< by the cluster's fault, without those that were shed
+  std::uint64_t shed{};                    ///< refused as overloaded
+  std::vector<std::uint64_t> latencies{};  ///< the requests in each bucket, without watches
+  friend bool operator==(const RequestLoad&, const RequestLoad&) = default;
+};
+
+/// How far anti-entropy has compared a node's partitions with each of their other replicas.
+struct RepairSummary {
+  std::uint64_t pairs{};
+  std::uint64_t verified{};  ///< found equal within the repair interval
+  std::uint64_t differing{};
+  std::uint64_t fetched_bytes{};  ///< since the node started
+  friend bool operator==(const RepairSummary&, const RepairSummary&) = default;
+};
+
+/// An entry of health::EventLog.
+struct ClusterEvent {
+  std::uint64_t time_ms{};  ///< since 1970
+  std::uint64_t id{};
+  std::string text{};
+  friend auto operator<=>(const ClusterEvent&, const ClusterEvent&) = default;
+};
+
 /// The resources that one node uses, as it reports them in the status.
 struct Usage {
   std::uint64_t keys{};                            ///< an estimate; each chunk of a large value counts as a key
@@ -62,6 +95,8 @@ struct Usage {
   std::string overload{};                              ///< what has made it refuse requests lately, such as "its disk"
   std::vector<Backlog> backlogs{};
   std::uint64_t transfer_stalled_ms{};  ///< for so long it has waited for partitions and received nothing
+  std::optional<RequestLoad> load{};    ///< absent if the node runs an older release
+  std::optional<RepairSummary> repair{};
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 

@@ -279,8 +279,11 @@ std::vector<port::MemberInfo> members() {
   usage.security = mixed_security();
   usage.written_bytes = 9;
   usage.written_stored_bytes = 10;
+  usage.load = {11, 12, 13};
+  usage.overload = "its disk";
+  usage.repair = {14, 15, 16, 17};
   return {{{ann, {2}, 0, 3, dead, {}, "ann", "east", 4, address(2), {}, {}, "0.5.0", "m1"}, true, false, true, usage},
-          {{bob, {1}, 0, 0, alive, {}, "bob"}, true, true, false, wire::Usage{}},
+          {{bob, {1}, 0, 0, alive, {}, "bob"}, true, true, false, wire::Usage{}, wire::Backlog{bob, 18, 19}, true},
           {{.node = {0xd4}, .state = suspect}},
           {{.node = {0xe5}, .state = left}}};
 }
@@ -306,7 +309,9 @@ void record_status(Recorder& record) {
       .backup_age_ms = 8,
       .users_age_ms = 9,
       .garbage = {{"hints", 10, 1, "member", "text"}, {"expired"}},
-      .collections = {{"b", "\xff", 11, 12, "half a disk"}, {"b", "", 13, 14}}};
+      .collections = {{"b", "\xff", 11, 12, "half a disk"}, {"b", "", 13, 14}},
+      .load = port::ClusterLoad{{15, 16, 17}, 18us, 19us},
+      .events = {{20, 21, "event"}}};
   record("cluster.status/bare", port::StatusReply{.upgrade_pending = true}, as<api::Status>);
   record("cluster.status/full", status, as<api::Status>);
   record("cluster.members/full", port::MembersReply{members()}, as<std::vector<api::Member>>);

@@ -37,6 +37,54 @@ struct Security : Map {
   }
 };
 
+/// The requests for data that were answered in the last ten seconds. Each key of a batch counts as one.
+struct RequestLoad : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("requests", Number, always, "0.6.0", from.requests, to.requests, "All of them");
+    FIELD("failed", Number, always, "0.6.0", from.failed, to.failed,
+          "Those that lacked replicas, time or a working disk");
+    FIELD("shed", Number, always, "0.6.0", from.shed, to.shed, "Those that were refused as `OVERLOADED`");
+  }
+};
+
+/// The load of all members that have reported theirs.
+struct ClusterLoad : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    RequestLoad::fields(visit, from, to);
+    FIELD("p50_us", Microseconds, unless_empty, "0.6.0", from.p50, to.p50, "The estimated median latency");
+    FIELD("p99_us", Microseconds, unless_empty, "0.6.0", from.p99, to.p99, "The estimated 99th percentile");
+  }
+};
+
+/// A node's `repair.status` in brief, at most five seconds old.
+struct RepairSummary : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("pairs", Number, always, "0.6.0", from.pairs, to.pairs, "The other replicas of all its partitions");
+    FIELD("verified", Number, always, "0.6.0", from.verified, to.verified,
+          "Those that were found equal within the repair interval");
+    FIELD("differing", Number, always, "0.6.0", from.differing, to.differing,
+          "Those that differed at their last comparison");
+    FIELD("fetched_bytes", Number, always, "0.6.0", from.fetched_bytes, to.fetched_bytes,
+          "What anti-entropy has fetched since the node started");
+  }
+};
+
+/// The writes that wait for a member, at all members that have reported.
+struct MemberLag : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("hints", Number, always, "0.6.0", from.hints, to.hints, "The number of hints");
+    FIELD("age_ms", Duration, always, "0.6.0", from.age_ms, to.age, "For how long hints have been waiting");
+  }
+};
+
+/// Something that has happened in the cluster.
+struct ClusterEvent : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("time_ms", Time, always, "0.6.0", from.time_ms, to.time_ms, "When a member first noticed it");
+    FIELD("text", Text, always, "0.6.0", from.text, to.text, "The event, written for people");
+  }
+};
+
 /// The resources that a node uses.
 struct Usage : Map {
   static void fields(auto& visit, const auto& from, auto& to) {
@@ -57,6 +105,11 @@ struct Usage : Map {
           "The size of the values that have entered the cluster at this node since it started");
     FIELD("written_stored_bytes", Number, always, "0.5.0", from.written_stored_bytes, to.written_stored_bytes,
           "Their size after compression");
+    FIELD("load", RequestLoad, if_set, "0.6.0", from.load, to.load,
+          "Its clients' requests. Absent for an older release");
+    FIELD("overload", Text, unless_empty, "0.6.0", from.overload, to.overload,
+          "The resource for which it has shed load in the last ten seconds, such as `its disk`");
+    FIELD("repair", RepairSummary, if_set, "0.6.0", from.repair, to.repair, "Absent for an older release");
   }
 };
 
@@ -83,6 +136,9 @@ struct Member : Map {
     FIELD("usage", Usage, if_set, "0.3.0", from.usage, to.usage, "Only in `cluster.status`, if it has reported lately");
     FIELD("security", Security, if_set, "0.4.0", from.security(), to.security,
           "With `usage`, unless it runs an older release");
+    FIELD("lag", MemberLag, if_set, "0.6.0", from.lag, to.lag, "Only in `cluster.status`, if hints wait for it");
+    FIELD("disconnected", Flag, unless_empty, "0.6.0", from.disconnected, unused,
+          "Only in `cluster.status`: it is alive, but the answering node has no connection to it");
   }
 };
 
@@ -224,6 +280,9 @@ struct Status : Map {
           "Matters that do not make the cluster unhealthy, such as placement or large collections");
     FIELD("collections", Array<CollectionSize>, unless_empty, "0.5.0", from.collections, to.collections,
           "The largest collections, unless all are small");
+    FIELD("load", ClusterLoad, if_set, "0.6.0", from.load, to.load, "Absent if no member has reported its load");
+    FIELD("events", Array<ClusterEvent>, unless_empty, "0.6.0", from.events, to.events,
+          "Up to 100 recent events, oldest first");
   }
 };
 
