@@ -9,6 +9,18 @@
 namespace starling::health {
 namespace {
 
+/// A summary visits every replica of every partition, so it is reused for this long.
+constexpr Duration repair_summary_period = 5s;
+
+wire::RepairSummary summarize_repair(const repair::Status& status, Duration interval, Instant now) {
+  wire::RepairSummary summary{.pairs = status.pairs.size(), .fetched_bytes = status.bytes_pulled};
+  for (const repair::Status::Pair& pair : status.pairs) {
+    if (pair.verified && now - *pair.verified <= interval) ++summary.verified;
+    if (pair.differs) ++summary.differing;
+  }
+  return summary;
+}
+
 std::string limit_in_words(const flow::Control::Overload& overload, const membership::Membership& membership) {
   const auto peer = [&] { return names_of(membership, std::array{overload.peer}); };
   switch (overload.resource) {
@@ -25,11 +37,17 @@ std::uint64_t ms_of(Duration duration) { return static_cast<std::uint64_t>(durat
 
 }  // namespace
 
-void LoadReport::add_to(wire::Usage& usage, const port::View& view) {
+void LoadReport::add_to(wire::Usage& usage, Duration repair_interval, const port::View& view) {
   if (const auto overload = flow_.overload(view.now)) usage.overload = limit_in_words(*overload, membership_);
   for (const auto& [member, hints] : handoff_.owed())
     if (const auto since = handoff_.owed_since().find(member); since != handoff_.owed_since().end())
       usage.backlogs.push_back({member, hints, ms_of(view.now - since->second)});
+
+  if (view.now >= next_summary_) {
+    next_summary_ = view.now + repair_summary_period;
+    repair_summary_ = summarize_repair(repair_.status(view), repair_interval, view.now);
+  }
+  usage.repair = repair_summary_;
 
   if (view.ring.settled()) return;
   const wire::ChangeReport own = report_change(transfer_, view);

@@ -27,14 +27,28 @@ wire::Reach Reaches::report(const port::View& view, bool reply_wanted, std::uint
   message.recovering.assign(recovering_.begin(), recovering_.end());
   message.epoch = view.ring.epoch();
   message.survey = survey;
+  message.events_digest = event_log_.digest();
   return message;
+}
+
+void Reaches::send_with_events(NodeId to, wire::Reach message, port::Outbox& out) const {
+  const auto theirs = told_.find(to);
+  if (theirs == told_.end() || theirs->second.report.events_digest != event_log_.digest())
+    message.events = event_log_.events();
+  out.send(to, std::move(message));
 }
 
 std::set<NodeId> Reaches::send_to_all(const wire::Reach& message, const port::View& view, port::Outbox& out) const {
   std::set<NodeId> receivers;
   for (const ring::Member& member : view.ring.members())
     if (member.id != self_ && view.peers.reachable(member.id)) receivers.insert(member.id);
-  for (const NodeId receiver : receivers) out.send(receiver, message);
+  for (const NodeId receiver : receivers) {
+    // Only a reply would tell that the events have arrived, so announcements would repeat them every second.
+    if (message.reply_wanted)
+      send_with_events(receiver, message, out);
+    else
+      out.send(receiver, message);
+  }
   return receivers;
 }
 
@@ -55,11 +69,12 @@ void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View
                          std::vector<wire::TokenUse> token_uses) {
   if (view.ring.find(from) == nullptr) return;
   told_[from] = {reach, view.now};
+  event_log_.merge(std::exchange(told_[from].report.events, {}));
   unknown_.erase(from);
   if (reach.reply_wanted) {
     wire::Reach reply = report(view, false, reach.survey);
     reply.token_uses = std::move(token_uses);
-    return out.send(from, std::move(reply));
+    return send_with_events(from, std::move(reply), out);
   }
   // A report that was sent before a survey began could hide a later failure. Older releases do not number theirs.
   for (auto& [number, survey] : surveys_)
@@ -67,7 +82,7 @@ void Reaches::on_message(NodeId from, const wire::Reach& reach, const port::View
 }
 
 void Reaches::on_connected(NodeId peer, const port::View& view, port::Outbox& out) {
-  if (is_impaired() || unknown_.contains(peer)) out.send(peer, report(view, unknown_.contains(peer)));
+  if (is_impaired() || unknown_.contains(peer)) send_with_events(peer, report(view, unknown_.contains(peer)), out);
 }
 
 void Reaches::on_peer_lost(NodeId peer) {
@@ -84,7 +99,7 @@ void Reaches::after_step(const port::View& view, port::Outbox& out) {
     next_retry_ = view.now + ask_again;
     std::erase_if(unknown_, [&](NodeId node) { return view.ring.find(node) == nullptr; });
     for (const NodeId node : unknown_)
-      if (can_report(node, view)) out.send(node, report(view, true));
+      if (can_report(node, view)) send_with_events(node, report(view, true), out);
   }
 
   const auto is_over = [&](const Survey& survey) {

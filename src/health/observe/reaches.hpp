@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "health/observe/event_log.hpp"
 #include "health/observe/impairments.hpp"
 #include "port/outbox.hpp"
 #include "port/tickets.hpp"
@@ -28,6 +29,9 @@ class Reaches {
   void set_ring_pending(bool pending) { own_.ring_pending = pending; }
   /// Counts a row that another replica turned out to have lost.
   void on_row_lost(Instant now, port::Outbox& out);
+  /// Returns the log that questions and replies carry, to members that have another.
+  EventLog& event_log() { return event_log_; }
+  const EventLog& event_log() const { return event_log_; }
 
   /// Asks all reachable members for a report, at most once a second.
   void ask(const port::View& view, port::Outbox& out);
@@ -63,6 +67,7 @@ class Reaches {
   };
 
   wire::Reach report(const port::View& view, bool reply_wanted, std::uint64_t survey = 0);
+  void send_with_events(NodeId to, wire::Reach message, port::Outbox& out) const;
   std::set<NodeId> send_to_all(const wire::Reach& message, const port::View& view, port::Outbox& out) const;
   bool is_impaired() const { return !recovering_.empty() || !own_.limitation.empty(); }
   std::uint64_t own_lost_rows(Instant now) const { return now < lost_rows_until_ ? lost_rows_ : 0; }
@@ -71,6 +76,7 @@ class Reaches {
   const std::set<PartitionId>& recovering_;
   port::Tickets& tickets_;
   wire::Reach own_;
+  EventLog event_log_;
   std::uint64_t lost_rows_{};
   Instant lost_rows_until_;
   std::map<NodeId, Told> told_;

@@ -261,6 +261,9 @@ port::StatusReply make_status(StatusSource source) {
     if (auto few = few_replicas_problem(*source.ring)) status.problems.push_back(std::move(*few));
   }
   status.members = std::move(source.members);
+  for (port::MemberInfo& member : status.members)
+    member.disconnected = member.in_ring && !member.self && member.update.state == wire::MemberState::alive &&
+                          !source.peers.reachable(member.update.node);
   add_load(source.ring, status);
   return status;
 }
