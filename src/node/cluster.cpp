@@ -47,6 +47,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       coordinator(coordinator_config(config), boot.node, record.secret, rooms.random.fork()),
       actor_check(boot.node, config.actor_patience, tickets, boot.retired),
       actor_witness(tickets),
+      events(roster, reaches.event_log(), rooms.wall, started),
       fenced(rooms.memory.fenced) {
   book.open(std::move(ring));
   reaches.set_usage(rooms.disk.usage());

@@ -17,6 +17,7 @@
 #include "flow/control.hpp"
 #include "handoff/handoff.hpp"
 #include "health/judge/quorum_watch.hpp"
+#include "health/observe/event_watch.hpp"
 #include "health/observe/last_backup.hpp"
 #include "health/observe/last_seen.hpp"
 #include "health/observe/load_report.hpp"
@@ -132,9 +133,10 @@ struct Cluster {
   health::LastSeen sightings{started};
   health::SlowDisks slow_disks{boot.node};
   health::LastBackup last_backup{boot, tickets};
-  health::LoadReport load{membership, flow, handoff, transfer};
+  health::LoadReport load{membership, flow, handoff, transfer, repair};
   health::QuorumWatch quorum_watch;
   const health::Roster roster{boot.node, book, membership, reaches, voters, joiners, sightings};
+  health::EventWatch events;
 
   admin::TokenUses token_uses{boot, tickets};
   admin::PolicyAge policy_age{roster, votes, actor_check, clock, config.users_stale_after, started};

@@ -60,6 +60,7 @@ void InquiryDispatch::operator()(port::AtomicRequest&& request) {
 void InquiryDispatch::operator()(port::BackupFinishedRequest&& request) {
   if (!serves()) return;
   rooms.cluster->last_backup.on_finished(request.age_ms, wall, rooms.cluster->view(now), out);
+  rooms.cluster->events.on_backup_finished(rooms.cluster->view(now));
   out.answer(client, port::BackupReply{});
 }
 

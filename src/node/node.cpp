@@ -87,7 +87,7 @@ void Node::set_wall_time(WallTime wall) { rooms_->wall = wall; }
 void Node::set_usage(const wire::Usage& measured, Instant now) {
   wire::Usage usage = measured;
   if (auto& cluster = rooms_->cluster) {
-    cluster->load.add_to(usage, cluster->view(now));
+    cluster->load.add_to(usage, rooms_->config.repair.interval, cluster->view(now));
     usage.expired = cluster->expiry.left();
     for (const auto& [target, hints] : cluster->handoff.owed()) usage.hints += hints;
     const CompressionTotals& plain = cluster->coordinator.written();
@@ -99,6 +99,8 @@ void Node::set_usage(const wire::Usage& measured, Instant now) {
   if (!rooms_->cluster) return;
   rooms_->cluster->exclusions.set_pressure(rooms_->disk.is_pressed_by_garbage());
   rooms_->cluster->reaches.set_usage(rooms_->disk.usage());
+  rooms_->cluster->events.poll(rooms_->disk.usage().value(), !rooms_->recovering.partitions().empty(),
+                               rooms_->cluster->view(now));
 }
 
 const ring::Policy& Node::policy() const {

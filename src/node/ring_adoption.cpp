@@ -98,6 +98,7 @@ void RingAdoption::on_saved(Cluster& cluster, const Result<storage::Answer>& ans
 void RingAdoption::adopt(Cluster& cluster, const ring::Ring& before, Instant now, port::Outbox& out) {
   const ring::Ring& ring = cluster.ring();
   cluster.membership.on_ring(ring.epoch(), health::member_ids(ring), port::required_version(ring));
+  cluster.events.on_ring(before, cluster.view(now));
   cluster.votes.on_ring(ring);
   cluster.voters.on_ring();
   if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);

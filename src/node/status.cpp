@@ -108,6 +108,7 @@ port::StatusReply collect_status(const Rooms& rooms, WallTime wall, Instant now)
     const Cluster& cluster = *rooms.cluster;
     status.unready = health::why_unready(cluster.roster, cluster.view(now));
     status.others = cluster.reaches.told(cluster.view(now));
+    status.events = cluster.reaches.event_log().events();
     add_administration(cluster, wall, now, status);
     append(status.problems, rooms.stranger.handover_problem(cluster));
     add_replica_problems(cluster, now, status.problems);

@@ -233,6 +233,7 @@ void Driver::update_usage(Instant now) {
   usage.security->plain_clients = clients_.plain_connections() + clients_.plain_closed_lately();
   usage.security->plain_peers = links_.plain_connections();
   usage.chunks = gateway_.unreferenced;
+  usage.load = clients_.requests().recent_load(gateway_.shed + gateway_.users.refusals(), now);
   users_.append_to(usage);
   redis_.update(usage);
   if (!warning_.empty()) usage.warnings.push_back(warning_);

@@ -14,7 +14,7 @@ test('scenarios', scenarios, suite: ['scenarios', 'deep', 'long'], timeout: 1800
 subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_scenario', 'exclusion_scenario', 'expiry_scenario',
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
-  'idempotency_scenario', 'reconcile_scenario', 'zones_scenario']
+  'idempotency_scenario', 'events_scenario', 'reconcile_scenario', 'zones_scenario']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',

@@ -218,8 +218,10 @@ void Session::serve(std::uint64_t msgid, Arguments& arguments) {
     operation.options.delay_ms = delay / 1ms;
   }
   if (const Duration waited = clock_.on_request(method->writes(), now_); method->accesses_data())
-    if (const auto in_time = deduct(waited, operation.options.timeout); !in_time)
+    if (const auto in_time = deduct(waited, operation.options.timeout); !in_time) {
+      ++channel_.gateway().shed;
       return respond(msgid, in_time.error());
+    }
   older_export_.on_request(operation);
   errors_ = operation.options.errors.value_or(errors_);
   knows_types_ |= operation.options.knows_types;

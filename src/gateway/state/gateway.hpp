@@ -54,6 +54,7 @@ struct Gateway {
   UserLoads users{};
   wire::UnreferencedChunks unreferenced{};
   bool has_large_values{};  ///< an upload or a sweep has met one since the start
+  std::uint64_t shed{};     ///< the requests refused for lack of memory, or after waiting on their connection
 
   /// Returns the unit in which clients send a large value.
   std::size_t piece_bytes() const { return 4 * chunk_bytes; }

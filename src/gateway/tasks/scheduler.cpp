@@ -136,6 +136,7 @@ Result<> Scheduler::admit_beyond_guarantee(std::size_t bytes) {
   if (auto admitted = guard_.check_bytes(bytes); !admitted) return admitted;
   const Budget& budget = gateway_.budget;
   if (budget.used + bytes <= budget.limit || held_ + buffered_ + bytes <= budget.guaranteed) return {};
+  ++gateway_.shed;
   return fail(
       ErrorCode::overloaded,
       fmt::format("this node's {} MiB for requests and answers are in use: try again later, or use another node",
@@ -146,6 +147,7 @@ Result<> Scheduler::admit_output(std::size_t bytes) {
   const auto [input, gathered, unread] = receiver_.buffers();
   const std::size_t buffered = input + gathered + unread;
   if (buffered <= limits_.output_bytes_max) return admit(bytes);
+  ++gateway_.shed;
   return fail(ErrorCode::overloaded,
               fmt::format("{} bytes of answers on this connection are unread, or wait for the rest of their batch, and "
                           "{} are the limit: read them, or ask for fewer keys",

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <array>
+#include "wire/usage.hpp"
 
 namespace starling::runtime {
 
@@ -18,10 +18,6 @@ void Histogram::append_to(port::Metric& metric, const port::Metric::Labels& labe
   metric.samples.push_back({labels, static_cast<double>(below), "count"});
 }
 
-std::span<const double> bounds_of_times() {
-  static constexpr std::array bounds{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05,
-                                     0.1,    0.25,  0.5,    1.0,   2.5,  5.0,   10.0};
-  return bounds;
-}
+std::span<const double> bounds_of_times() { return wire::RequestLoad::latency_bounds; }
 
 }  // namespace starling::runtime

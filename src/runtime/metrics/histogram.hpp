@@ -19,6 +19,7 @@ class Histogram {
     ++counts_[static_cast<std::size_t>(std::ranges::lower_bound(bounds_, value) - bounds_.begin())];
     sum_ += value;
   }
+  std::span<const std::uint64_t> counts() const { return counts_; }
   /// Appends the buckets, sum and count with these labels.
   void append_to(port::Metric& metric, const port::Metric::Labels& labels) const;
 

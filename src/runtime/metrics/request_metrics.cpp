@@ -1,6 +1,9 @@
 #include "runtime/metrics/request_metrics.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <functional>
+#include <numeric>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -63,6 +66,34 @@ void RequestMetrics::on_answered(Kind kind, Duration took, const port::ClientRep
   ++asked.outcomes[outcome];
   asked.seconds.add(std::chrono::duration<double>(took).count());
   if (const auto* got = std::get_if<port::GetReply>(&reply)) siblings_.add(static_cast<double>(got->values.size()));
+}
+
+wire::RequestLoad RequestMetrics::total_load(std::uint64_t refused) const {
+  wire::RequestLoad total{.requests = refused, .shed = refused};
+  total.latencies.resize(bounds_of_times().size() + 1);
+  for (const OfKind& kind : std::span(kinds_).first(std::to_underlying(Kind::other))) {
+    const auto count = [&](ErrorCode code) { return kind.outcomes.at(static_cast<std::size_t>(code) + 1); };
+    total.requests += std::reduce(kind.outcomes.begin(), kind.outcomes.end());
+    total.shed += count(ErrorCode::overloaded);
+    for (const ErrorCode code : {ErrorCode::unavailable, ErrorCode::timed_out, ErrorCode::in_doubt,
+                                 ErrorCode::disk_full, ErrorCode::storage_failed})
+      total.failed += count(code);
+    if (!is_watch(static_cast<Kind>(&kind - kinds_.data())))
+      std::ranges::transform(total.latencies, kind.seconds.counts(), total.latencies.begin(), std::plus());
+  }
+  return total;
+}
+
+wire::RequestLoad RequestMetrics::recent_load(std::uint64_t refused, Instant now) {
+  wire::RequestLoad load = totals_.emplace_back(now, total_load(refused)).second;
+  while (totals_.size() > 1 && now - totals_[1].first >= std::chrono::seconds(wire::RequestLoad::period_seconds))
+    totals_.pop_front();
+  const wire::RequestLoad& before = totals_.front().second;
+  load.requests -= before.requests;
+  load.failed -= before.failed;
+  load.shed -= before.shed;
+  std::ranges::transform(load.latencies, before.latencies, load.latencies.begin(), std::minus());
+  return load;
 }
 
 void RequestMetrics::append_to(std::vector<port::Metric>& metrics) const {

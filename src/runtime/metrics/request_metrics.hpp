@@ -2,6 +2,8 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
+#include <utility>
 #include <vector>
 
 #include "base/time.hpp"
@@ -20,6 +22,9 @@ class RequestMetrics {
   RequestMetrics();
   void on_answered(Kind kind, Duration took, const port::ClientReply& reply);
   void append_to(std::vector<port::Metric>& metrics) const;
+  /// Returns the load of the last ten seconds. Call it several times a second. `refused` counts the requests that were
+  /// shed before they reached the core, since the start.
+  wire::RequestLoad recent_load(std::uint64_t refused, Instant now);
 
  private:
   static constexpr std::size_t outcomes_max = 32;
@@ -28,8 +33,11 @@ class RequestMetrics {
     Histogram seconds{bounds_of_times()};
   };
 
+  wire::RequestLoad total_load(std::uint64_t refused) const;
+
   std::vector<OfKind> kinds_;
   Histogram siblings_;
+  std::deque<std::pair<Instant, wire::RequestLoad>> totals_;  ///< at the recent calls of recent_load()
 };
 
 }  // namespace starling::runtime

@@ -111,6 +111,7 @@ void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::Cli
   if ((watch ? watches() : in_flight()) >= limits_.in_flight_max) {
     const Error error{ErrorCode::overloaded, fmt::format("{} {} are under way on this node; try again later",
                                                          limits_.in_flight_max, watch ? "watches" : "requests")};
+    requests_.on_answered(kind, {}, port::Failure{error, {}});
     return connection.reply(id, port::Failure{error, {}});
   }
   watches_ += watch;

@@ -71,6 +71,7 @@ class Clients final : public ClientConnectionOwner {
   /// Connections that ended with a last word of ours: turned away, or no clients of ours, as health checks in HTTP.
   std::uint64_t dismissed() const { return dismissed_count_; }
   const RequestMetrics& requests() const { return requests_; }
+  RequestMetrics& requests() { return requests_; }
   /// While clients are turned away.
   std::optional<port::Problem> shortage() const;
 
