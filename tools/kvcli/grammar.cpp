@@ -138,6 +138,7 @@ constexpr std::pair<std::string_view, std::string_view> command_examples[]{
     {"ring", "ring --collection chat:7"},
     {"cluster init", "cluster init 10.0.0.1:4702 10.0.0.2:4702 10.0.0.3:4702"},
     {"cluster status", "cluster status --wait"},
+    {"cluster events", "cluster events"},
     {"cluster can-stop", "cluster can-stop node2 --wait"},
     {"cluster reconcile", "cluster reconcile node1 node2 node3 --wait"},
     {"cluster plan", "cluster plan --join node4 node5"},

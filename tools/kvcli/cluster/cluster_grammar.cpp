@@ -166,6 +166,7 @@ void add_cluster_commands(const Builder& build) {
   CLI::App* cluster = add_group(build.app, "cluster", "Create a cluster, inspect it, change its members");
   add_init(build, *cluster);
   add_status(build, *cluster, "The same as 'status'");
+  build.command(*cluster, "events", "List recent events, such as restarts and ring changes", cluster_events);
   add_can_stop(build, *cluster);
   add_changes(build, *cluster);
   add_reconcile(build, *cluster);

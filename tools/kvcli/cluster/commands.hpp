@@ -41,6 +41,7 @@ struct ChangeArguments {
 };
 
 ExitCode status(Session& session, api::Client& client, const StatusArguments& arguments);
+ExitCode cluster_events(Session& session, api::Client& client);
 ExitCode ring(Session& session, api::Client& client, const RingArguments& arguments);
 ExitCode cluster_init(Session& session, api::Client& client, const std::vector<std::string>& peers,
                       std::optional<std::uint32_t> expected_nodes);

@@ -1,3 +1,4 @@
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include "kvcli/output/member_words.hpp"
 #include "kvcli/output/output.hpp"
 #include "kvcli/security/security_status.hpp"
+#include "kvcli/security/token_times.hpp"
 
 /// status: the cluster as one of its nodes sees it, on one screen.
 namespace starling::cli {
@@ -84,6 +86,28 @@ void print_usage(const std::vector<api::Member>& members) {
                fmt::format("{} of {}", bytes_in_words(usage.memory_bytes), bytes_in_words(usage.memory_limit_bytes)),
                in_words(std::chrono::seconds(usage.uptime_seconds)), member.machine});
   }
+  print_line("");
+  table.print();
+}
+
+/// Prints the cluster's load unless it is idle, and the members at which requests fail or for which hints wait.
+void print_load(const api::Status& status) {
+  if (const auto& load = status.load; load && load->requests > 0) {
+    print_line("");
+    print_line(fmt::format("Requests in the last 10 s: {}, of which {} failed and {} were shed.", load->requests,
+                           load->failed, load->shed));
+  }
+  Table table({"NAME", "FAILED", "SHED", "HINTS OWED TO IT", "LAG"});
+  bool has_rows = false;
+  for (const api::Member& member : status.members) {
+    const api::RequestLoad load = member.usage.value_or(api::Usage()).load.value_or(api::RequestLoad());
+    if (!member.lag && load.failed + load.shed == 0) continue;
+    const auto count = [](std::uint64_t number) { return number == 0 ? "-" : fmt::to_string(number); };
+    table.add({member.name, count(load.failed), count(load.shed), count(member.lag ? member.lag->hints : 0),
+               member.lag ? in_words(member.lag->age) : "-"});
+    has_rows = true;
+  }
+  if (!has_rows) return;
   print_line("");
   table.print();
 }
@@ -193,6 +217,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_members(status.members, Places(ring));
   print_machines(status.members);
   print_usage(status.members);
+  print_load(status);
   print_collections(status);
   print_compression(status.members);
   print_backup(status);
@@ -225,6 +250,22 @@ ExitCode status(Session& session, api::Client& client, const StatusArguments& ar
     print_upload_summary(uploads);
   }
   return all_well(*status) ? ExitCode::ok : ExitCode::error;
+}
+
+ExitCode cluster_events(Session& session, api::Client& client) {
+  const api::Result<api::Status> status = status_with_usage(client);
+  if (!status) return report(status.error());
+  Table table({"TIME (UTC)", "WHEN", "EVENT"});
+  for (const api::ClusterEvent& event : status->events) {
+    if (session.settings.format == Format::json) print_json(json_of(event, protocol::results::ClusterEvent()));
+    const std::tm time = fmt::gmtime(static_cast<std::time_t>(event.time_ms / 1000));
+    table.add({fmt::format("{:%F %T}", time), relative_time(event.time_ms), event.text});
+  }
+  if (status->events.empty())
+    say("this node has no events: it is in no cluster yet, or runs a release before 0.6.0");
+  else if (session.settings.format != Format::json)
+    table.print();
+  return ExitCode::ok;
 }
 
 }  // namespace starling::cli

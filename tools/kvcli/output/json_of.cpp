@@ -34,12 +34,12 @@ void JsonFields::set(std::string_view name, Json&& value) { object[std::string(n
 
 void keep_as_released(Json& json, protocol::results::Usage) {
   move_after(json, "written_stored_bytes", {"disk_free_bytes"});
-  omit_empty(json, {"disk_free_bytes"});
+  omit_empty(json, {"disk_free_bytes", "load", "overload", "repair"});
 }
 
 void keep_as_released(Json& json, protocol::results::Member) {
   move_after(json, "state", {"peer", "client", "generation", "incarnation", "weight"});
-  omit_empty(json, {"machine", "standing", "usage", "security"});
+  omit_empty(json, {"machine", "standing", "usage", "security", "lag"});
   json.erase("slow_disk");
 }
 
