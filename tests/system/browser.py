@@ -7,10 +7,18 @@ import itertools
 import json
 import os
 import shutil
+import ssl
 import subprocess
 import tempfile
 
 CHROMIUM = shutil.which("chromium")
+
+
+def public_key(address):
+    """Returns the key of a TLS server, for Browser's `trusted_key`."""
+    certificate = ssl.get_server_certificate(tuple(address.split(":")))
+    key = subprocess.check_output(["openssl", "x509", "-pubkey", "-noout"], input=certificate, text=True)
+    return base64.b64decode("".join(key.splitlines()[1:-1]))
 
 
 class Browser:

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Takes the screenshots in docs/images, of a real cluster under a small load. Needs chromium and pngquant."""
 
+import json
 import pathlib
 import subprocess
 import sys
@@ -28,11 +29,22 @@ class Nodes(list):
 
 
 def take(page: Browser, name: str, headline: str, dark: bool = False, after: float = 0) -> None:
-    page.shape(WIDTH, 900, dark)
-    harness.wait_until(lambda: headline in page.run("document.querySelector('h1')?.innerText ?? ''"),
+    page.shape(WIDTH, 600, dark)
+    harness.wait_until(lambda: headline in page.run("document.body?.innerText ?? ''"),
                        f"the page says '{headline}'")
     harness.elapse(after, "the page gathers its curves")
     subprocess.run(["pngquant", "--force", "--output", IMAGES / name, "-"], input=page.picture(), check=True)
+
+
+def take_data(node: harness.Node, page: Browser, url: str) -> None:
+    node.call("bucket.set", "carts", {"ttl_ms": 7 * 86_400_000})
+    for user, cart in (("ann", {"milk": 2, "tea": 1}), ("ann", {"milk": 2, "eggs": 6}), ("ben", {"bread": 1}),
+                       ("cy", {"apples": 4, "rice": 1}), ("dee", {"coffee": 1}), ("eve", {"lemons": 3, "salt": 1})):
+        node.call("kv.put", f"user/{user}", json.dumps(cart), {"bucket": "carts", "content_type": "application/json"})
+    page.open(f"{url}#data?bucket=carts&prefix=user/")
+    take(page, "page-keys.png", "user/ben")
+    page.open(f"{url}#data?bucket=carts&key=user/ann")
+    take(page, "page-siblings.png", "Replicas")
 
 
 def take_all(directory: str, nodes: Nodes, page: Browser) -> None:
@@ -51,6 +63,7 @@ def take_all(directory: str, nodes: Nodes, page: Browser) -> None:
             nodes[2].start("ready:")
             nodes.append(harness.Node(directory, "emil", cluster__seeds=nodes[0].peer, transfer__rate="64KiB").start())
             take(page, "page-joining.png", "emil is joining", after=9)
+            take_data(nodes[0], page, f"http://{http}/")
         finally:
             load.kill()
 

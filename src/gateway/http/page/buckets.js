@@ -1,40 +1,49 @@
 "use strict";
-// The buckets and collections, largest first.
+// The buckets, with their sizes and defaults.
 
-const BUCKETS_SHOWN = 20;
+const BUCKETS_PER_PAGE = 50;
 
-function bucketName(name) {
-  if (name === "") return html("i", {}, "default");
-  return typeof name === "string" ? html("bdi", {}, name) : [name.base64, html("small", {}, "in base64")];
+/** Returns a bucket's defaults in the words of `kvcli bucket list`. @param {Partial<Bucket>} bucket */
+const defaultsOf = (bucket) => ({
+  Conflicts: bucket.conflicts ?? "siblings",
+  TTL: ttlSetting(bucket.ttl_ms),
+  R: String(bucket.r ?? "default"),
+  W: String(bucket.w ?? "default"),
+  Compression: bucket.compression ?? "zstd",
+});
+
+/** @param {View} view */
+async function bucketDefaults(view) {
+  /** @type {BucketList} */
+  const { buckets } = await ask("/v1/bucket/list?defaults_only=1");
+  const bucket = buckets.find(({ name }) => toName(name) === view.bucket);
+  const defaults = { ...defaultsOf(bucket ?? {}), Items: bucket?.atomic_items ? "atomic" : "plain" };
+  return Object.entries(defaults).map(([name, value]) => html("span", {}, `${name} `, html("b", {}, value)));
 }
 
-/// Each row is a name, followed by an amount for each title.
-function sizeTable(titles, rows) {
-  return html("table", {},
-    html("thead", {}, html("tr", {}, html("th", { scope: "col" }, "Name"),
-      titles.map(title => html("th", { scope: "col", class: "amount" }, title)))),
-    html("tbody", {}, rows.map(([name, ...amounts]) => html("tr", {}, html("th", { scope: "row" }, name),
-      amounts.map(cell => html("td", { class: "amount" }, cell))))));
-}
-
-/// A collection has no name for a user who may not read its bucket.
-function showCollections(collections = []) {
-  byId("collections").hidden = !collections.length;
-  show("collections-body", sizeTable(["Items", "Size"], collections.map(({ bucket, name, items, bytes }) =>
-    [[bucketName(bucket), " / ", name ? bucketName(name) : html("i", {}, "hidden")], brief.format(items), sized(bytes)])));
-}
-
-function showBuckets(list) {
-  const note = text => html("p", { class: "note" }, text);
-  if (!list) return show("buckets", note("The node cannot list the buckets now."));
-  const largest = [...list.buckets].sort((a, b) => b.bytes - a.bytes).slice(0, BUCKETS_SHOWN);
-  const others = list.buckets.length - largest.length;
-  const hasItems = largest.some(bucket => bucket.items);
-  const table = sizeTable(hasItems ? ["Keys", "Items", "Size"] : ["Keys", "Size"],
-    largest.map(({ name, keys, items = 0, bytes }) =>
-      [bucketName(name), ...(hasItems ? [keys - items, items] : [keys]).map(plain.format), sized(bytes)]));
-  show("buckets",
-    largest.length ? [table, note("Approximate, and counted once for all replicas.")] : note("No bucket has data."),
-    others ? note(`kvcli bucket list shows ${counted(others, "smaller bucket")} too.`) : "",
-    list.warning ? note(sentence(list.warning)) : "");
+/** @param {View} view @returns {Promise<DataScreen>} */
+async function bucketsScreen(view) {
+  /** @type {BucketList} */
+  const { buckets, warning } = await ask("/v1/bucket/list");
+  const from = Number(view.from) || 0;
+  const end = from + BUCKETS_PER_PAGE;
+  const rows = buckets
+    .slice(from, end)
+    .map((bucket) => [
+      link({ bucket: toName(bucket.name) }, bucketName(bucket.name)),
+      plain.format(bucket.keys ?? 0),
+      [plain.format(bucket.items ?? 0), bucket.atomic_items && " (atomic)"],
+      sized(bucket.bytes ?? 0),
+      ...Object.values(defaultsOf(bucket)),
+    ]);
+  const defaults = Object.fromEntries(Object.keys(defaultsOf({})).map((title) => [title, "amount optional"]));
+  const columns = { Bucket: "name", Keys: "amount", Items: "amount optional", Size: "amount", ...defaults };
+  const body = [
+    rows.length > 0
+      ? [table(columns, rows), note("Approximate, for one replica. The keys include atomic keys and items.")]
+      : html("p", {}, "No bucket with data or defaults was found among those that you may see."),
+    warning && note(sentence(warning)),
+    pager(from > 0 && {}, end < buckets.length && { from: String(end) }),
+  ];
+  return { view, body };
 }

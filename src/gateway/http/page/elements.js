@@ -1,48 +1,85 @@
 "use strict";
-// Elements and words. Users' text goes into the page as text only.
+// Builds and updates elements. Strings enter the page only as text.
 
-const byId = id => document.getElementById(id);
+/** @typedef {Node | string | false | undefined | Children} Child */
+/** @typedef {{[index: number]: Child, length: number}} Children An array. JSDoc allows no direct recursion. */
+/** @typedef {Record<string, string | number | false | undefined>} Attributes */
 
+/** @param {string} id */
+const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+/** @param {Element} element @param {Attributes} attributes @param {Child[]} children */
 function filled(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes))
-    if (value !== undefined && value !== false) element.setAttribute(name, value === true ? "" : value);
-  element.append(...children.flat(Infinity).filter(child => child !== undefined && child !== ""));
+    if (value !== undefined && value !== false) element.setAttribute(name, String(value));
+  for (const child of children) {
+    if (Array.isArray(child)) filled(element, {}, child);
+    else if (child) element.append(/** @type {Node | string} */ (child));
+  }
   return element;
 }
+
+/** @param {string} name @param {Attributes} attributes @param {Child[]} children */
 const html = (name, attributes = {}, ...children) => filled(document.createElement(name), attributes, children);
+
+/** @param {string} name @param {Attributes} attributes @param {Child[]} children */
 const svg = (name, attributes = {}, ...children) =>
   filled(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children);
 
-/// Changes only what differs, so that the focus, a selection and a screen reader stay where they are.
+/** @param {Child[]} children */
+const note = (...children) => html("p", { class: "note" }, children);
+
+/** @param {Child[]} children */
+const small = (...children) => html("small", {}, children);
+
+/** Returns an entry of a description list. @param {string} term @param {Child[]} children */
+const fact = (term, ...children) => [html("dt", {}, term), html("dd", {}, children)];
+
+/**
+ * Returns a table. The cells of the class "name" are the headers of their rows.
+ * @param {Record<string, string>} columns the class of each column, by its title
+ * @param {Child[][]} rows
+ */
+function table(columns, rows) {
+  const classes = Object.values(columns);
+  /** @param {Child} content @param {number} i */
+  const cell = (content, i) =>
+    classes[i] === "name" ? html("th", { scope: "row" }, content) : html("td", { class: classes[i] }, content);
+  const titles = Object.keys(columns).map((title, i) => html("th", { scope: "col", class: classes[i] }, title));
+  const body = rows.map((row) => html("tr", {}, row.map(cell)));
+  return html("table", {}, html("thead", {}, html("tr", {}, titles)), html("tbody", {}, body));
+}
+
+/** Gives `shown` the attributes and content of `next`. @param {Element} shown @param {Element} next */
+function update(shown, next) {
+  for (const name of shown.getAttributeNames())
+    if (!next.hasAttribute(name) && name !== "open") shown.removeAttribute(name);
+  for (const { name, value } of next.attributes)
+    if (shown.getAttribute(name) !== value) shown.setAttribute(name, value);
+  const present = [...shown.childNodes];
+  const wanted = [...next.childNodes];
+  for (const surplus of present.slice(wanted.length)) surplus.remove();
+  for (const [i, child] of wanted.entries()) {
+    const old = present.at(i);
+    if (!old) shown.append(child);
+    else if (old instanceof Element && child instanceof Element && old.tagName === child.tagName) update(old, child);
+    else if (!old.isEqualNode(child)) old.replaceWith(child);
+  }
+}
+
+/**
+ * Sets an element's content. Changes only what differs, so that focus, selection and scroll positions stay.
+ * @param {string} id @param {Child[]} children
+ */
 function show(id, ...children) {
-  const place = byId(id);
-  const next = place.cloneNode(false);
-  next.append(...children.flat(Infinity).filter(child => child !== undefined && child !== ""));
-  if (next.isEqualNode(place)) return;
-  const focused = place.contains(document.activeElement) ? document.activeElement.id : "";
-  place.replaceChildren(...next.childNodes);
-  if (focused) byId(focused)?.focus();
+  update(byId(id), filled(/** @type {Element} */ (byId(id).cloneNode(false)), {}, children));
 }
 
-const plain = new Intl.NumberFormat("en", { maximumFractionDigits: 0 });
-const brief = new Intl.NumberFormat("en", { maximumSignificantDigits: 2 });
-const three = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
-const counted = (number, one, many = `${one}s`) => `${plain.format(number)} ${number === 1 ? one : many}`;
-const listed = names => new Intl.ListFormat("en").format(names);
-const capital = words => words.charAt(0).toUpperCase() + words.slice(1);
-const sentence = words => (/[.!?]$/.test(words) ? capital(words) : `${capital(words)}.`);
-
-function sized(bytes) {
-  const units = ["bytes", "KiB", "MiB", "GiB", "TiB"];
-  let unit = 0;
-  for (; bytes >= 1024 && unit < units.length - 1; ++unit) bytes /= 1024;
-  return `${three.format(bytes)} ${units[unit]}`;
+/** Returns a list with its end folded away. @param {Element[]} items @param {number} shown @param {string} word */
+function foldedList(items, shown, word) {
+  const rest = items.slice(shown);
+  return [
+    items.length > 0 && html("ul", {}, items.slice(0, shown)),
+    rest.length > 0 && html("details", {}, html("summary", {}, `${rest.length} ${word}`), html("ul", {}, rest)),
+  ];
 }
-function lasting(ms) {
-  const seconds = Math.round(ms / 1000);
-  if (seconds < 90) return `${seconds} s`;
-  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`;
-  if (seconds < 36 * 3600) return `${Math.round(seconds / 3600)} h`;
-  return `${Math.round(seconds / 86400)} days`;
-}
-const timed = seconds => (seconds < 1 ? `${brief.format(seconds * 1000)} ms` : `${brief.format(seconds)} s`);

@@ -1,11 +1,14 @@
 "use strict";
-// A key: its values, what its context covers, and its replicas.
+// One key or item: its values, what its context covers, and its replicas.
 
-const SHOWN = 2000;  // letters of a value
+const PREVIEW_BYTES = 4096; // of each value, until the user asks for all
 
-/// A context is a seal of 16 bytes and a version vector: the format, then for each writer its id and a number.
+/**
+ * Returns the version vector in a context. It follows a MAC of 16 bytes: the format, then each writer's id and number.
+ * @param {string} context
+ */
 function versionsOf(context) {
-  const bytes = Uint8Array.from(atob(context.replaceAll("-", "+").replaceAll("_", "/")), letter => letter.charCodeAt(0));
+  const bytes = rawBytes({ base64: context });
   let at = 16;
   const number = () => {
     let [value, factor] = [0, 1];
@@ -19,69 +22,94 @@ function versionsOf(context) {
   if (bytes[at++] !== 1) return [];
   const versions = [];
   for (let left = number(); left > 0 && at + 8 < bytes.length; --left) {
-    const writer = [...bytes.slice(at, at + 8)].reverse().map(byte => byte.toString(16).padStart(2, "0")).join("");
+    const writer = [...bytes.slice(at, at + 8)].reverse().map(hex).join("");
     at += 8;
     versions.push({ writer, writes: number() });
   }
   return versions;
 }
 
-const writerOf = id => html("code", { title: id }, id.slice(0, 6));
-
-function originElement(origin) {
-  if (!origin) return "";
-  return html("small", { class: "line" }, `written ${new Date(origin.written_ms).toLocaleString()}: write `,
-    `${plain.format(origin.write)} of `, writerOf(origin.writer));
+/** @param {View} view @returns {Promise<Entry>} */
+async function readEntry(view) {
+  const { bucket, collection, key = "" } = view;
+  const preview = view.whole ? undefined : PREVIEW_BYTES;
+  if (kindOf(view) !== KINDS.plain)
+    return ask(`${kindOf(view).path}/-?${queryOf({ bucket, collection, key, preview })}`);
+  // Only a batch has a trace.
+  const request = { method: "POST", body: JSON.stringify([{ key: fromName(key) }]) };
+  /** @type {{items: (Entry & {error?: {message: string}})[]}} */
+  const { items } = await ask(`/v2/batch/get?${queryOf({ bucket, preview, trace: 1 })}`, request);
+  if (items[0].error) throw new Refusal(items[0].error.message);
+  return items[0];
 }
 
-/// What each node did for the read that found this.
-function traceElement(trace, nodes) {
-  const nameOf = id => nodes.find(node => node.id === id)?.name ?? id;
-  return html("details", {}, html("summary", {}, `Read in ${timed(trace.at(-1).after_us / 1e6)}: what each node did`),
-    html("table", {}, html("tbody", {}, trace.map(({ after_us: after, node, what }) => html("tr", {},
-      html("td", { class: "amount" }, `${(after / 1000).toFixed(2)} ms`), html("th", { scope: "row" }, nameOf(node)),
-      html("td", {}, what))))));
-}
-
-function valueElement(value, origin) {
-  if (value.path)
-    return html("li", {}, html("a", { href: value.path, download: "value" }, `Save its ${sized(value.size)}`), originElement(origin));
-  const isText = typeof value === "string";
-  const text = isText ? value : value.base64;
-  const size = isText ? new TextEncoder().encode(text).length : atob(text).length;
-  const cut = text.length > SHOWN ? `, the first ${plain.format(SHOWN)} letters` : "";
-  return html("li", {}, html("pre", { tabindex: text.length > 200 && "0" }, text.slice(0, SHOWN)),
-    html("small", {}, `${size < 1024 ? counted(size, "byte") : sized(size)}${isText ? "" : ", no text: in base64"}${cut}`),
-    originElement(origin));
-}
-
-function foundElements({ values, context, origins, trace, other_kind: otherKind }, partition, replicas, nodes) {
-  const versions = context ? versionsOf(context) : [];
-  const heading = values.length > 1 ? `${values.length} siblings, written without knowledge of each other` :
-    values.length === 1 ? "One value" : otherKind ? "There is no such plain key" :
-    versions.length ? "Deleted, or never written" : "There is no such key";
-  return [
-    html("h3", {}, heading),
-    otherKind ? html("p", {}, "An atomic key has this name, as do the keys of Redis clients. ",
-      html("code", {}, "kvcli atomic get"), " reads it.") : "",
-    html("ul", { class: "values" }, values.map((value, i) => valueElement(value, origins?.[i]))),
-    html("dl", {},
-      html("dt", {}, "Replicas"), html("dd", {}, replicas.map((node, i) => [i ? ", " : "", html("b", {}, node.name),
-        node.tone === "good" ? "" : ` (${node.words})`]).flat(), ` – partition ${partition}`),
-      versions.length ? [html("dt", {}, "Context"), html("dd", {}, versions.map(({ writer, writes }) =>
-        html("span", { class: "line" }, "covers writer ", writerOf(writer),
-          ` up to its write ${plain.format(writes)}`)))] : []),
-    trace ? traceElement(trace, nodes) : "",
-  ];
-}
-
-/// A batch of one takes every key as it is, "..", too, which is none in an address.
-async function lookUp(bucket, key) {
-  const response = await fetch(ownUrl("/v1/batch/get?trace=1&other_kind=1"), {
-    method: "POST", headers: { Accept: "application/json" }, body: JSON.stringify([{ key, bucket }]),
+/** Returns links to the keys of other kinds, and to the collection, that have this key's name. @param {View} view */
+function namesakes(view) {
+  const { bucket, key = "" } = view;
+  const others = view.collection ? [] : Object.keys(KINDS).filter((kind) => KINDS[kind] !== kindOf(view));
+  /** @param {View} other */
+  const exists = async (other) => {
+    if (other.key) return (await readEntry(other)).found;
+    /** @type {EntryPage} */
+    const page = await ask(`${ITEMS.path}?${queryOf({ ...other, keys: 1, limit: 1 })}`);
+    return page.items.length > 0;
+  };
+  const links = others.map(async (kind) => {
+    const other = childView({ bucket, kind }, key);
+    const label = `${kind === "atomic" ? "An" : "A"} ${KINDS[kind].noun} has this name`;
+    return (await exists(other).catch(() => false)) && html("p", {}, link(other, label), ".");
   });
-  const answer = await response.json();
-  const error = response.ok ? answer.items[0].error : answer;
-  if (error) throw new Error(error.message);
-  return answer.items[0];
+  return Promise.all(links);
+}
+
+/** @param {Entry} entry @param {View} view */
+function entryHeading(entry, view) {
+  const { noun } = kindOf(view);
+  const count = contentsOf(entry).length;
+  if (!entry.found) return `There is no such ${noun}`;
+  if (count > 1) return `${count} siblings, written without knowledge of each other`;
+  return redisSummary(entry) ?? `The value of this ${view.collection && entry.version ? "atomic item" : noun}`;
+}
+
+/** @param {Entry} entry @param {View} view @param {Ring} ring */
+function entryFacts({ found, type, ttl_ms, version, context }, view, ring) {
+  const partition = partitionOf(view, ring.partitions);
+  const replicas = ring.assignment[partition].map((index) => {
+    const { id, name, state } = ring.members[index];
+    return `${name || id}${state === "alive" ? "" : ` (${state})`}`;
+  });
+  const writers = (found && context && !version ? versionsOf(context) : []).map(({ writer, writes }) =>
+    html("div", {}, "covers writer ", writerId(writer), ` up to its write ${plain.format(writes)}`),
+  );
+  return html(
+    "dl",
+    {},
+    type && fact("Expires", expiry(ttl_ms)),
+    Boolean(version) && fact("Version", String(version)),
+    fact("Replicas", replicas.join(", "), small(`partition ${partition}`)),
+    writers.length > 0 && fact("Context", writers),
+  );
+}
+
+/** @param {TraceStep[]} trace @param {Ring} ring */
+function traceDetails(trace, ring) {
+  const rows = trace.map(({ after_us, node, what }) => [memberName(ring.members, node), what, latency(after_us)]);
+  const summary = html("summary", {}, `Read in ${latency(trace.at(-1)?.after_us ?? 0)}: what each node did`);
+  return html("details", {}, summary, table({ Node: "name", Step: "", After: "amount" }, rows));
+}
+
+/** @param {View} view @returns {Promise<DataScreen>} */
+async function keyScreen(view) {
+  const entry = await readEntry(view);
+  /** @type {Ring} */
+  const ring = await ask("/v1/cluster/ring");
+  const cards = contentsOf(entry).map((content, i) => valueCard(content, entry.origins?.[i], view));
+  const body = [
+    html("h2", {}, entryHeading(entry, view)),
+    !entry.found && (await namesakes(view)),
+    entry.type ? redisElements(entry, view) : html("ul", { class: "values" }, cards),
+    entryFacts(entry, view, ring),
+    entry.trace && traceDetails(entry.trace, ring),
+  ];
+  return { view, body };
 }
