@@ -14,7 +14,8 @@ openapi = configure_file(input: 'http/codecs/openapi.cpp.in', output: 'openapi.c
 fs = import('fs')
 scripts = ''
 hashes = []
-foreach name : ['elements', 'placement', 'measures', 'ring', 'nodes', 'verdict', 'healing', 'buckets', 'key', 'page']
+foreach name : ['elements', 'words', 'names', 'api', 'placement', 'load', 'ring', 'nodes', 'verdict', 'healing', 'cluster',
+                'buckets', 'values', 'listing', 'key', 'data', 'page']
   script = 'http/page' / name + '.js'
   scripts += '<script>' + fs.read(script) + '</script>\n'
   hashes += '"' + fs.hash(script, 'sha256') + '"'

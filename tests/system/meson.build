@@ -31,7 +31,7 @@ long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
 foreach priority, subjects : {
   '2': ['package', 'chaos', 'chaos_checked', 'library'],
   '1': ['change_commands', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
-        'ring_change', 'security'],
+        'page_data', 'ring_change', 'security'],
   '0': ['access', 'addresses', 'applications', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption',
         'backup_increments', 'backup_items', 'idempotency',
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
