@@ -38,7 +38,7 @@ void describe(const std::pair<Method, Route>& endpoint) {
   std::vector<QueryParameter> query;
   for_each_in_query(row, route, [&](const QueryParameter& parameter) { query.push_back(parameter); });
   members("verbs", route.verbs, "path", route.path, "format", route.format, "smaller_store", route.smaller_store,
-          "query", query, "path_parameter", row.path_parameter());
+          "query", query, "path_parameter", row.path_parameter(), "result", route.result, "is_v2", route.is_v2());
 }
 
 void describe(const Method& row) {

@@ -1,151 +1,119 @@
 """Writes docs/openapi.json from the methods, their results and docs/openapi.toml, which explains its own notation."""
 
 import json
-import re
-import tomllib
 from http import HTTPStatus
 from typing import Any
 
-from . import results
-from .table import ROOT, Row
+from .schemas import SOURCE, Json, definitions, present, reference, schema
+from .table import Row
 
-Json = dict[str, Any]
-
-SOURCE = tomllib.loads((ROOT / "docs/openapi.toml").read_text())
 MEDIA = {"json": "application/json", "ndjson": "application/x-ndjson", "text": "text/plain", "html": "text/html"}
-# The schemas of the table's types. A query spells some differently.
-TYPES = {"flag": "boolean", "integer": {"type": "integer", "format": "int64"}, "bytes": "string", "opaque": "string",
-         "request_id": "string", "level": "level", "level_or_flag": {"oneOf": ["level", "boolean"]},
-         "level_or_default": "DefaultLevel", "list": "string[]", "one_or_list": "string[]", "any": {}}
-QUERY_PATTERNS = {"duration": "^[0-9]+(ms|s|m|h|d)$", "ttl": "^([0-9]+(ms|s|m|h|d)|0|never)$",
-                  "checksum": "^[0-9a-fA-F]{1,8}$"}
+# The tag and the operation's name, by method.
+NAMES = {method: (tag, name) for tag, group in SOURCE["tags"].items() for method, name in group["methods"].items()}
 
 
-def present(**members: Any) -> Json:
-    return {name: value for name, value in members.items() if value}
+def declare(components: Json, kind: str, name: str, item: Json) -> Json:
+    """Adds an item to the components, and returns a reference. If the name is taken, returns the item."""
+    return reference(kind, name) if components[kind].setdefault(name, item) == item else item
 
 
-def reference(kind: str, name: str) -> Json:
-    return {"$ref": f"#/components/{kind}/{name}"}
+def content(short: Json) -> Json:
+    """Returns the media types of a response or a body, with their schemas."""
+    schemas = dict.fromkeys(short.get("raw", "").split(), "binary")
+    schemas |= {media: short[key] for key, media in MEDIA.items() if key in short}
+    return {media: {"schema": schema(one)} for media, one in schemas.items()}
 
 
-def schema(short: Any) -> Any:
-    """Expands the short notation of a schema, or of a list of them."""
-    if isinstance(short, list):
-        return [schema(item) for item in short]
-    if isinstance(short, dict):
-        own = {key: schema(value) if key in ("like", "items", "oneOf", "anyOf", "allOf") else value
-               for key, value in short.items()}
-        return own.pop("like", {}) | own
-    if short.endswith("[]"):
-        return {"type": "array", "items": schema(short[:-2])}
-    if short.startswith("{"):
-        members = [member.strip().partition(": ") for member in short[1:-1].split(",")]
-        return present(type="object", required=[name for name, _, _ in members if not name.endswith("?")],
-                       properties={name.rstrip("?"): schema(kind) for name, _, kind in members if kind})
-    if short in ("string", "integer", "boolean", "object", "null"):
-        return {"type": short}
-    if short not in SOURCE["schemas"]:
-        return result_schema(short)
-    named = SOURCE["schemas"][short]
-    return schema(named) if short.islower() else reference("schemas", short)
-
-
-def result_schema(expression: str) -> Json:
-    """Returns the schema of a type of src/protocol/results. That of a map is a reference."""
-    name, inner = results.unwrap(expression)
-    if name == "Array":
-        return {"type": "array", "items": schema(inner)}
-    if name == "OrNil":
-        return {"oneOf": schema([inner, "null"])}
-    if words := results.TYPES[name].words:
-        return {"type": "string", "enum": words}
-    return reference("schemas", name) if results.TYPES[name].fields else schema(SOURCE["simple_types"][name])
-
-
-def add_maps(schemas: Json, user: Any) -> None:
-    """Adds the schemas of the result maps that `user` refers to, directly or through others."""
-    for name in re.findall(r"#/components/schemas/(\w+)", json.dumps(user)):
-        if name in schemas:
-            continue
-        fields = [field for field in results.TYPES[name].fields if field.only != "RPC"]
-        properties = {field.name: schema(field.type) | {"description": f"{field.meaning}."} for field in fields}
-        schemas[name] = present(description=results.TYPES[name].description, type="object",
-                                required=[field.name for field in fields if field.when == "always"],
-                                properties=properties) | SOURCE["maps"].get(name, {})
-        add_maps(schemas, properties)
-
-
-def message(kind: str, short: Any, description: str = "") -> Json:
-    """Expands one of the "responses" or "bodies", or its name."""
+def response(components: Json, short: str | Json, verb: str, status: str) -> Json:
+    """Expands a response, or the name of one."""
     if isinstance(short, str):
-        named = SOURCE[kind][short]
-        return message(kind, named, description) if short.islower() else reference(kind, short)
-    content: Json = {}
-    for key, value in short.items():
-        if key == "raw":
-            content |= dict.fromkeys(value.split(), {})
-        elif key not in ("is", "headers"):
-            content[MEDIA[key]] = {"schema": schema(value)}
-    headers = {name: reference("headers", name) for name in short.get("headers", "").split()}
-    return present(description=short.get("is", description), headers=headers, content=content)
+        named = response(components, SOURCE["responses"][short], verb, status)
+        return declare(components, "responses", short + ("Head" if verb == "HEAD" else "Response"), named)
+    return present(description=short.get("is") or f"{HTTPStatus(int(status)).phrase}.",
+                   headers={name: reference("headers", name) for name in short.get("headers", "").split()},
+                   content=verb != "HEAD" and content(short))
 
 
 def option_schema(option: Row) -> Json:
     if option.type == "choice":
-        return {"enum": [choice for choice in option.choices if choice]}
-    if option.type not in ("number", *QUERY_PATTERNS):
-        return schema(TYPES[option.type])
+        return {"type": "string", "enum": [choice for choice in option.choices if choice]}
+    if option.type not in ("number", "duration", "ttl"):
+        return schema(SOURCE["option_types"][option.type])
     is_wide = option.max is None or option.max >= 2**31
     return {"type": "integer", "minimum": option.min,
             **present(maximum=option.max, default=option.fallback, format=is_wide and "int64")}
 
 
-def json_body(method: Row, exact: Json) -> Json:
+def request_body(method: Row, route: Row, entry: Json) -> Json:
+    if "body" in entry:
+        body = SOURCE["bodies"][entry["body"]]
+        return present(description=body.get("is"), required=True, content=content(body))
+    options = method.parameters + method.options
+    if route.format != "json" or route.verbs[0] == "GET" or not options:  # fetch() refuses a GET with a body
+        return {}
+    exact = SOURCE["members"] | entry.get("members", {})
     members = {option.name: (schema(exact[option.name]) if option.name in exact else option_schema(option))
-               | {"description": f"{option.help}."} for option in method.parameters + method.options}
-    body = present(type="object", required=[option.name for option in method.parameters], properties=members)
-    return {"json": body} if members else {}
+               | {"description": f"{option.help}."} for option in options}
+    required = [option.name for option in method.parameters]
+    return present(required=bool(required),
+                   content=content({"json": present(type="object", required=required, properties=members)}))
 
 
-def declare(parameters: Json, name: str, parameter: Json) -> Json:
-    """Adds a parameter to the components, and returns a reference. If the name is taken, returns the parameter."""
-    return reference("parameters", name) if parameters.setdefault(name, parameter) == parameter else parameter
-
-
-def query_parameter(parameters: Json, name: str, option: Row, required: bool) -> Json:
-    pattern = QUERY_PATTERNS.get(option.type)
-    limit = f" At most {option.max:,} ms." if option.type == "duration" and option.max else ""
-    return declare(parameters, SOURCE["required_parameters"].get(name, name) if required else name, {
-        "name": name, "in": "query", **present(required=required), "description": f"{option.help}.{limit}",
+def query_parameter(components: Json, name: str, option: Row, required: bool) -> Json:
+    text = SOURCE["query_types"].get(option.type)
+    limit = f"At most {option.max:,} ms." if option.type == "duration" and option.max else ""
+    return declare(components, "parameters", f"required_{name}" if required else name, {
+        "name": name, "in": "query", **present(required=required),
+        "description": " ".join(filter(None, [f"{option.help}.", text and text["is"], limit])),
         **({"explode": False} if option.type in ("list", "one_or_list") else {}),
-        "schema": {"type": "string", "pattern": pattern} if pattern else option_schema(option)})
+        "schema": {"type": "string", "pattern": text["pattern"]} if text else option_schema(option)})
 
 
-def path_parameter(parameters: Json, path: str, option: Row) -> Json:
-    return declare(parameters, option.name, {
-        "name": path[path.index("{") + 1:-1], "in": "path", "required": True, "schema": schema("string"),
-        "description": f"{option.help}: the rest of the path, slashes too. %XX stands for any byte."})
+def path_parameter(components: Json, path: str) -> Json:
+    name = path[path.index("{") + 1:-1]
+    return declare(components, "parameters", f"{name}_in_path", {
+        "name": name, "in": "path", "required": True, "description": SOURCE["path_parameters"][name],
+        "schema": schema("string")})
 
 
-def operation(parameters: Json, method: Row, route: Row, verb: str) -> Json:
-    first = SOURCE["operations"].get(f"{route.verbs[0]} {route.path}", {})
-    first = SOURCE["operations"].get(first.get("like"), {}) | first
-    name = first.get("id", method.name.replace(".", "_")) + ("" if verb == route.verbs[0] else f"_{verb.lower()}")
-    entry = first | {"id": name} | SOURCE["operations"].get(f"{verb} {route.path}", {})
-    if route.format in ("json", "result", "listing"):
-        entry["200"] = {"json": method.result} | entry.get("200", {})
-    query = [query_parameter(parameters, one.name, one.option, one.option in method.parameters) for one in route.query]
-    has_json = route.format == "json" and route.verbs[0] != "GET"  # fetch() refuses a GET with a body
-    body = json_body(method, SOURCE["members"] | entry.get("members", {})) if has_json else {}
-    responses = {status: message("responses", short, f"{HTTPStatus(int(status)).phrase}.")
-                 for status, short in sorted(entry.items()) if status.isdigit()}
-    return present(operationId=entry["id"], summary=entry.get("summary", method.help),
-                   description=entry.get("description",
-                                         route.smaller_store and "See docs/reference/smaller-stores.md."),
-                   parameters=query + [reference("parameters", header) for header in entry.get("headers", "").split()],
-                   requestBody=message("bodies", entry.get("body", body)),
-                   responses=responses | {"default": reference("responses", "Error")})
+def header_parameter(components: Json, name: str) -> Json:
+    return declare(components, "parameters", name, {
+        "name": name, "in": "header", "description": SOURCE["request_headers"][name], "schema": schema("string")})
+
+
+def entry_of(method: Row, route: Row) -> Json:
+    """Returns a route's entry in [operations], with all that it inherits and all that follows from the table."""
+    if method.name not in NAMES:
+        raise SystemExit(f"{method.name} has a route but no operation name: add it to a tag in docs/openapi.toml")
+    tag, name = NAMES[method.name]
+    if route.smaller_store:
+        tag = "smallerStores"
+    elif not route.is_v2 and any(other.is_v2 for other in method.routes):
+        tag, name = "v1", f"{name}V1"
+    own = SOURCE["operations"].get(f"{route.verbs[0]} {route.path}", {})
+    inherited = SOURCE["operations"][own["like"]] if "like" in own else {}
+    entry = {"id": name, "tag": tag, "summary": method.help, "headers": ""} | inherited | own
+    result = route.result or (route.format in ("json", "result", "listing") and method.result)
+    if result and isinstance(entry.setdefault("200", {}), dict):
+        entry["200"] = {"json": result} | entry["200"]
+    if method.permission == "write" and method.effect in ("by_request_id", "once"):
+        entry["headers"] += " Idempotency-Key"
+        if route.format not in ("batch", "batch_delete", "pairs"):  # these report it for each item
+            entry["422"] = "KeyReused"
+    return entry
+
+
+def operation(components: Json, method: Row, route: Row, verb: str) -> Json:
+    entry = entry_of(method, route)
+    query = [query_parameter(components, one.name, one.option, one.option in method.parameters) for one in route.query]
+    responses = {status: entry[status] for status in sorted(entry) if status.isdigit()} | {"default": "Error"}
+    needs = {"none": "no login", "login": "a login"}.get(method.permission, f"the permission `{method.permission}`")
+    return present(operationId=entry["id"] + ("" if verb == route.verbs[0] else f"Via{verb.title()}"),
+                   tags=[entry["tag"]], summary=entry["summary"],
+                   description=f"{entry.get('description', '')} On a secured cluster, this needs {needs}.".lstrip(),
+                   parameters=query + [header_parameter(components, name) for name in entry["headers"].split()],
+                   requestBody=request_body(method, route, entry),
+                   responses={status: response(components, short, verb, status) for status, short in responses.items()})
 
 
 def layout(value: Any, indent: str = "", label: str = "") -> str:
@@ -161,21 +129,18 @@ def layout(value: Any, indent: str = "", label: str = "") -> str:
 
 
 def description(methods: list[Row]) -> str:
-    parameters = {name: {"name": name, "in": "header", **header, "schema": schema("string")}
-                  for name, header in SOURCE["request_headers"].items()}
-    paths: Json = {}
-    for method in methods:
-        for route in method.routes:
-            path = paths.setdefault(route.path, {})
-            if route.path.endswith("}"):
-                path["parameters"] = [path_parameter(parameters, route.path, route.path_parameter)]
-            path |= {verb.lower(): operation(parameters, method, route, verb) for verb in route.verbs}
-    if unknown := SOURCE["operations"].keys() - {f"{verb.upper()} {path}" for path in paths for verb in paths[path]}:
+    routes = [(method, route) for method in methods for route in method.routes]
+    if unknown := SOURCE["operations"].keys() - {f"{route.verbs[0]} {route.path}" for _, route in routes}:
         raise SystemExit(f"docs/openapi.toml has routes that the table lacks: remove {', '.join(sorted(unknown))}")
-    components = {
-        "parameters": parameters, "headers": SOURCE["response_headers"], "securitySchemes": SOURCE["security_schemes"],
-        "responses": {name: message("responses", short) for name, short in SOURCE["responses"].items()
-                      if not name.islower()},
-        "schemas": {name: schema(short) for name, short in SOURCE["schemas"].items() if not name.islower()}}
-    add_maps(components["schemas"], [paths, components])
-    return layout(SOURCE["document"] | {"paths": paths, "components": components}) + "\n"
+    routes.sort(key=lambda pair: list(SOURCE["tags"]).index(entry_of(*pair)["tag"]))
+    components = {"securitySchemes": SOURCE["security_schemes"], "parameters": {},
+                  "headers": SOURCE["response_headers"], "responses": {}}
+    paths: Json = {}
+    for method, route in routes:
+        path = paths.setdefault(route.path, {})
+        if route.path.endswith("}"):
+            path["parameters"] = [path_parameter(components, route.path)]
+        path |= {verb.lower(): operation(components, method, route, verb) for verb in route.verbs}
+    components["schemas"] = definitions([paths, components])
+    tags = [{"name": name, "description": tag["is"]} for name, tag in SOURCE["tags"].items()]
+    return layout(SOURCE["document"] | {"tags": tags, "paths": paths, "components": components}) + "\n"

@@ -66,5 +66,5 @@ def unwrap(expression: str) -> tuple[str, str]:
 
 
 RESULTS = read_types("src/protocol/results", "field plain atomic large backup node status cluster policy")
-HTTP_DOCUMENTS = read_types("src/gateway/http/json", "documents")
+HTTP_DOCUMENTS = read_types("src/gateway/http/json", "documents entries")
 KVCLI_DOCUMENTS = read_types("tools/kvcli/documents", "keys atomic administration backup")
