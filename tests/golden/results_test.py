@@ -17,13 +17,9 @@ import msgpack
 
 HERE = Path(__file__).resolve().parent
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(HERE.parents[1] / "tools/python"))
+sys.path[:0] = [str(HERE.parents[1] / folder) for folder in ("tools/python", "tests/system")]
+import openapi_checker  # noqa: E402
 from generate import results, table  # noqa: E402
-
-try:
-    import jsonschema
-except ImportError:
-    jsonschema = None
 
 LINES = dict(line.split(" ", 1) for line in (HERE / "results.txt").read_text("utf-8").splitlines())
 # The error and the result of each sample, by "method/case".
@@ -80,18 +76,11 @@ class Lists(unittest.TestCase):
                 with self.subTest(f"{name}.{field.name} needs samples in results_test.cpp"):
                     self.assertEqual(self.seen[name, field.name], {True, field.when == "always"})
 
-    @unittest.skipUnless(jsonschema, "python3-jsonschema is not installed")
+    @unittest.skipUnless(openapi_checker.jsonschema, "python3-jsonschema is not installed")
     def test_each_http_answer_has_the_schema_of_its_route(self) -> None:
-        description = json.loads((table.ROOT / "docs/openapi.json").read_text())
-        components = description["components"]
         for name, verb, route, status, body in ANSWERS:
-            responses = description["paths"][route][verb.lower()]["responses"]
-            response = responses.get(status, responses["default"])
-            if "$ref" in response:
-                response = components["responses"][response["$ref"].split("/")[-1]]
-            schema = response["content"]["application/json"]["schema"] | {"components": components}
             with self.subTest(name):
-                jsonschema.Draft202012Validator(schema).validate(json.loads(body))
+                openapi_checker.check(verb, route, status, {"Content-Type": "application/json"}, body)
 
 
 class Replay(socketserver.BaseRequestHandler):

@@ -50,6 +50,7 @@ foreach priority, subjects : {
 endforeach
 
 test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
+test('system openapi client', python, args: files('openapi_client_test.py'), kwargs: deep_system_test + {'depends': kvnode})
 test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
 test('system phpredis', python, args: [files('phpredis_test.py'), 'Scalars'], kwargs: deep_system_test)
