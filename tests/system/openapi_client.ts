@@ -24,7 +24,10 @@ test("a key is absent, has one value, has siblings, and is merged", async () => 
   assert.deepEqual(texts(await get("cart")), ["eggs", "milk"]);
   await addToCart("cart", "tea");
   const { values, context } = await get("cart");
-  assert.deepEqual(values.map((value) => value.text?.split(",").sort()), [["eggs", "milk", "tea"]]);
+  assert.deepEqual(
+    values.map((value) => value.text?.split(",").sort()),
+    [["eggs", "milk", "tea"]],
+  );
   await ok(api.deleteKey({ path: { key: "cart" }, headers: { "Starling-Context": context } }));
   assert.equal((await get("cart")).found, false);
 });
@@ -95,10 +98,16 @@ test("items", async () => {
 });
 
 test("a batch in which one key fails", async () => {
-  const body = [{ key: "ann", value: "milk" }, { key: "bob", value: { base64: "/w==" }, context: "AAAA" }];
+  const body = [
+    { key: "ann", value: "milk" },
+    { key: "bob", value: { base64: "/w==" }, context: "AAAA" },
+  ];
   const [ann, bob] = (await ok(api.putKeys({ body }))).items;
   assert.deepEqual([ann.siblings, bob.error?.name], [1, "BAD_CONTEXT"]);
-  assert.deepEqual((await ok(api.getKeys({ body: [{ key: "ann" }, { key: "bob" }] }))).items.map(texts), [["milk"], []]);
+  assert.deepEqual((await ok(api.getKeys({ body: [{ key: "ann" }, { key: "bob" }] }))).items.map(texts), [
+    ["milk"],
+    [],
+  ]);
   assert.equal((await ok(api.deleteKeys({ body: [{ key: "ann" }] }))).items[0].siblings, 0);
 });
 

@@ -156,7 +156,7 @@ class OpenApi(secured.SecuredTest):
         for verb in ("PUT", "POST", "DELETE"):
             self.tries(node, 412, verb, path, If_Match='"other"')
             self.tries(node, 200, verb, path)
-        for verb, query in ("GET", ""), ("GET", "keys&limit=1&bucket="), ("HEAD", ""):
+        for verb, query in ("GET", ""), ("GET", "preview=1"), ("GET", "keys&limit=1&bucket="), ("HEAD", ""):
             self.tries(node, 200, verb, f"{base}?{collection}&{query}")
 
     def raw_values(self, node):
@@ -171,7 +171,7 @@ class OpenApi(secured.SecuredTest):
         for key in ("sum", "bytes", "tags", "fields", "scores"):
             self.conditional_reads(node, f"/v2/atomic/{key}")
             self.conditional_reads(node, f"/v2/watch/{key}?version=0")
-        for verb, query in ("GET", ""), ("GET", "keys&bucket="), ("HEAD", ""):
+        for verb, query in ("GET", ""), ("GET", "preview=1"), ("GET", "keys&bucket="), ("HEAD", ""):
             self.tries(node, 200, verb, f"/v2/atomic?{query}")
         for root in ROOTS:
             for key in ("bytes", "scores", "absent"):
