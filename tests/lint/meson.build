@@ -11,7 +11,7 @@ test('libraries go where Debian has them', find_program('library_directory'), su
 
 # On the source files that are newer than these linters.
 newer = find_program('newer.py')
-foreach linter : ['clang-format', 'flake8', 'mypy']
+foreach linter : ['clang-format', 'flake8', 'mypy', 'biome', 'tsc']
   test(linter, newer, args: [meson.project_source_root(), linter, meson.project_build_root()], kwargs: at_once)
 endforeach
 # What has passed once is not read again.

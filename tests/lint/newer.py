@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs a linter on the source files that are not exempt.
 
-    newer.py ROOT LINTER BUILD    clang-format, clang-tidy, flake8 or mypy
+    newer.py ROOT LINTER BUILD    clang-format, clang-tidy, flake8, mypy, biome or tsc
 
 older.txt lists the exempt files, which predate the linters; a shallow clone could not derive them from history.
 Each line has a folder and its files, where `name.*` means name.cpp and name.hpp.
@@ -12,11 +12,13 @@ import subprocess
 import sys
 from pathlib import Path
 
+from javascript import biome, tsc
 from tidy import tidy
 
 HERE = Path(__file__).resolve().parent
 FOLDERS = ("src", "include", "tools", "tests", "docs")
 CPP = (".cpp", ".hpp", ".h")
+JAVASCRIPT = (".ts", ".mts", ".js", ".mjs", ".cjs")
 # Data of an earlier release, and programs as its users wrote them.
 NOT_OURS = ("tests/released/fbcf285/",)
 # Checked strictly, because users rely on its types.
@@ -41,7 +43,7 @@ def is_python(path: Path) -> bool:
 def newer(root: Path) -> list[str]:
     """Returns all other source files."""
     found = (path for folder in FOLDERS for path in sorted((root / folder).rglob("*")) if path.is_file())
-    names = {str(path.relative_to(root)) for path in found if path.suffix in CPP or is_python(path)}
+    names = {str(path.relative_to(root)) for path in found if path.suffix in CPP + JAVASCRIPT or is_python(path)}
     return sorted(name for name in names - older() if not name.startswith(NOT_OURS))
 
 
@@ -53,7 +55,8 @@ def gone(root: Path) -> list[str]:
 def lint(linter: str, files: list[str], build: Path) -> int:
     """Prints the linter's findings and returns its exit code."""
     cpp = [name for name in files if name.endswith(CPP)]
-    python = [name for name in files if not name.endswith(CPP)]
+    python = [name for name in files if not name.endswith(CPP + JAVASCRIPT)]
+    javascript = [name for name in files if name.endswith(JAVASCRIPT)]
     # Product tests are not type-checked.
     no_tests = [name for name in python if not name.startswith("tests/") or name.startswith(TOOLS_IN_TESTS)]
     match linter:
@@ -62,6 +65,10 @@ def lint(linter: str, files: list[str], build: Path) -> int:
         case "clang-tidy":
             # Tests are exempt from clang-tidy.
             return tidy(build, [name for name in cpp if not name.startswith("tests/")])
+        case "biome":
+            return biome(build, javascript)
+        case "tsc":
+            return tsc(build, [name for name in javascript if not name.startswith("tests/")])
         case "flake8":
             return subprocess.run([linter, "--max-line-length=120", *python], check=False).returncode
         case "mypy":
