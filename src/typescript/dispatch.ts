@@ -1,0 +1,151 @@
+import { aborted, hasCode, InDoubt, OUTAGE, Refused, STRAIN, StarlingError } from "./errors";
+import { Exchange, type Fetch, type Message } from "./http";
+import type { Node, Nodes } from "./nodes";
+import type { Throttle } from "./throttle";
+import { atLimit, backoff, type Limit, type Semaphore, sleep } from "./waiting";
+import { type AtomicWritten, type Batch, duration, type Query, withQuery } from "./wire";
+
+/** An attempt that has failed, and is being repeated. */
+export type Retry = { method: string; url: string; error: StarlingError };
+
+/** The state that all calls of a client share. */
+export interface Cluster {
+  fetch: Fetch;
+  nodes: Nodes;
+  throttle: Throttle;
+  turns: Map<string, Semaphore>;
+  attemptTimeout: number;
+  onRetry?: (retry: Retry) => void;
+}
+
+export interface Request extends Message {
+  path: string;
+  query?: Query;
+  /** Makes it a write, and returns the id for all its attempts. */
+  newId?: () => string | undefined;
+  /** The write expects a version that never returns, so a failed condition holds for late attempts too. */
+  expectsVersion?: boolean;
+  /** The node may wait for a change until then. */
+  waitsUntil?: number;
+  /** The node may have to pass many keys. */
+  isScan?: boolean;
+  /** A lease depends on it, so it bypasses the throttle and leaves a silent node sooner. */
+  isUrgent?: boolean;
+  /** Throws if a part of a batch has failed. */
+  check?: (reply: Batch) => void;
+}
+
+/** Errors that another node may not have, but that waiting does not cure. */
+const LOCAL = ["DISK_FULL", "STORAGE_FAILED", "UNAUTHENTICATED", "UNSUPPORTED"];
+const ATTEMPT_MAX = 60_000;
+const SLOW_BYTES_PER_MS = 500;
+
+/** One request with its retries. */
+export class Dispatch<Reply> {
+  readonly #tried: Node[] = [];
+  #timeout = 0;
+  #id?: string;
+  #error?: StarlingError;
+  #doubt?: InDoubt;
+  /** When the first attempt was sent that may have stored something. */
+  #storedAt?: number;
+
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly request: Request,
+    private readonly limit: Limit,
+  ) {}
+
+  /** Returns the reply, or throws Refused or InDoubt. Only a success ends the doubt about an earlier attempt. */
+  async run(): Promise<Reply> {
+    const { throttle, attemptTimeout } = this.cluster;
+    const { body, isScan, isUrgent, waitsUntil, expectsVersion } = this.request;
+    const { deadline, signal } = this.limit;
+    const total = deadline - performance.now();
+    this.#timeout = isScan ? total / 2 : attemptTimeout + (body?.length ?? 0) / SLOW_BYTES_PER_MS;
+    if (isUrgent) this.#timeout = Math.min(this.#timeout, total / 3);
+    // An attempt at the last moment would only turn a refusal into doubt.
+    const lastStart = { deadline: deadline - Math.min(total / 10, attemptTimeout), signal };
+    const isThrottled = !isUrgent && !waitsUntil;
+
+    while (total > 0 && !signal?.aborted) {
+      const needsToken = isThrottled && hasCode(this.#error, STRAIN);
+      if (needsToken && !(await throttle.takeToken(lastStart))) break;
+      const queues = isThrottled && !this.#doubt;
+      if (queues && !(await throttle.acquire(lastStart))) break;
+      const reply = await this.#attempt().finally(() => queues && throttle.release());
+      if (reply) {
+        throttle.onSuccess(needsToken);
+        const { current, applied } = reply as Partial<AtomicWritten>;
+        if (this.#doubt && (current || applied === false) && !expectsVersion) break; // a late attempt may yet apply
+        return reply;
+      }
+      const pause = backoff(this.#tried.length, this.#error?.retryAfter);
+      if (!this.#isWorthRetrying() || performance.now() + pause >= lastStart.deadline) break;
+      await sleep(pause, signal);
+    }
+    let error = signal?.aborted ? aborted(signal) : this.#error;
+    error ??= new Refused("TIMED_OUT", "the time was up before the call's turn: raise timeout, or make fewer calls");
+    if (!this.#doubt) throw error;
+    const doubt = new InDoubt("IN_DOUBT", `the write may have been applied: ${error.message}`, { cause: error });
+    throw Object.assign(doubt, { acked: this.#doubt.acked });
+  }
+
+  #isWorthRetrying(): boolean {
+    if (this.#doubt && !this.#id && !this.request.headers?.["idempotency-key"]) return false;
+    const hasUntried = this.cluster.nodes.usable.some((node) => !node.isDown && !this.#tried.includes(node));
+    return hasCode(this.#error, OUTAGE) || (hasCode(this.#error, LOCAL) && hasUntried);
+  }
+
+  /** Returns one node's reply, or records the failure. */
+  async #attempt(): Promise<Reply | undefined> {
+    const { fetch, nodes, onRetry } = this.cluster;
+    const { method = "GET", path, query, newId, waitsUntil = 0, isScan, check } = this.request;
+    if (this.limit.signal?.aborted) return undefined;
+    if (this.#error) onRetry?.({ method, url: this.#tried.at(-1)?.url + path, error: this.#error });
+    this.#id ??= newId?.();
+    const node = nodes.choose(this.#tried);
+    const sentAt = performance.now();
+    const wait = Math.max(waitsUntil - sentAt, 0);
+    const timeout = Math.min(this.#timeout, this.limit.deadline - sentAt, ATTEMPT_MAX);
+    const retry = this.#id && { request_id: this.#id, retry_age: duration(this.#storedAt && sentAt - this.#storedAt) };
+    const nodeTimeout = waitsUntil ? wait : timeout * 0.9; // the node's own error is more precise than ours
+    const url = node.url + withQuery(path, { ...query, ...retry, timeout: duration(nodeTimeout) });
+
+    const exchange = new Exchange();
+    const cancel = atLimit(this.limit, () => exchange.abort());
+    const probing = wait || isScan ? setInterval(() => nodes.probe(node, 900), 1000) : undefined;
+    if (probing) node.waiting.add(exchange);
+    node.inFlight++;
+    try {
+      const reply = (await exchange.run(fetch, url, this.request, wait + timeout)) as Reply;
+      if (newId) this.#storedAt ??= sentAt;
+      check?.(reply as Batch);
+      return reply;
+    } catch (error) {
+      if (!(error instanceof StarlingError)) throw error;
+      this.#record(error, node, sentAt);
+      return undefined;
+    } finally {
+      node.inFlight--;
+      node.waiting.delete(exchange);
+      clearInterval(probing);
+      cancel();
+    }
+  }
+
+  #record(error: StarlingError, node: Node, sentAt: number): void {
+    const isWrite = this.request.newId !== undefined;
+    this.#tried.push(node);
+    this.#error = error instanceof InDoubt && !isWrite ? new Refused(error.code, error.message, error) : error;
+    if (error instanceof InDoubt && isWrite) {
+      this.#storedAt ??= sentAt;
+      if (!this.#doubt || error.acked.length > 0) this.#doubt = error;
+    }
+    if (this.limit.signal?.aborted) return;
+    if (error.code === "OVERLOADED") this.cluster.throttle.onOverloaded(sentAt);
+    else if (hasCode(error, [...OUTAGE, ...LOCAL])) node.avoidedUntil = performance.now() + 5000;
+    node.isDown ||= error.code === "CONNECTION_LOST" || (error.code === "TIMED_OUT" && error instanceof InDoubt);
+    if (performance.now() - sentAt > this.#timeout * 0.8) this.#timeout *= 1.5; // the link may just be slow
+  }
+}

@@ -1,0 +1,58 @@
+// A client for the key-value store Starling. Its guide is docs/develop/typescript.md.
+import { Bucket } from "./bucket";
+import { type Codec, text } from "./codecs";
+import type { Retry } from "./dispatch";
+import { fetchWithLogin } from "./login";
+import { Nodes, urlOf } from "./nodes";
+import { checked, DEFAULTS, type Defaults } from "./options";
+import { type BucketOptions, Scope } from "./scope";
+import { Throttle } from "./throttle";
+
+export type { AtomicKeys, Outcome, State, Sum } from "./atomic";
+export type { Download } from "./bucket";
+export { bytes, json, text } from "./codecs";
+export type { Collection, ItemChange } from "./collection";
+export { BatchFailed, InDoubt, LockLost, Refused, StarlingError } from "./errors";
+export type { Entry, Reading, Written } from "./keys";
+export type { Lock } from "./lock";
+export type { Level, Options } from "./options";
+export type { Bucket, BucketOptions, Codec, Retry };
+
+export interface ClientOptions extends Defaults {
+  /** The path or content of a login file. The default is STARLING_LOGIN, which false ignores. */
+  login?: string | false;
+  /** Prefers the nodes of this zone. The default is STARLING_ZONE. */
+  zone?: string;
+  /** With false, the client uses only the addresses that you gave. */
+  discover?: boolean;
+  /** The milliseconds of silence after which a call tries another node. The default is 1,500. */
+  attemptTimeout?: number;
+  /** Is told of each retry, for your logs. */
+  onRetry?: (retry: Retry) => void;
+}
+
+/** A cluster, and its default bucket. Share one client in your program; it needs no closing. */
+export class Client extends Bucket<string> {
+  /** Takes the HTTP addresses of one or more nodes, as an array or with commas between them. */
+  constructor(addresses: string | readonly string[] = "127.0.0.1", options: ClientOptions = {}) {
+    const given = checked(options, [...DEFAULTS, "login", "zone", "discover", "attemptTimeout", "onRetry"]);
+    const { login = process.env.STARLING_LOGIN, zone = process.env.STARLING_ZONE, ...others } = given;
+    const { discover, attemptTimeout = 1500, onRetry, ...defaults } = others;
+    const list = typeof addresses === "string" || Array.isArray(addresses) ? String(addresses).match(/[^\s,]+/g) : null;
+    if (!list) throw new TypeError('the first argument must name nodes, as in new Client("db-1:4703,db-2:4703")');
+    const urls = list.map((address) => urlOf(address, Boolean(login)));
+    const hosts = urls.map((url) => url.hostname);
+    const transport = { fetch: login ? fetchWithLogin(login, hosts) : fetch, attemptTimeout };
+    const nodes = new Nodes(urls, { ...transport, zone: zone || undefined, discover });
+    const cluster = { ...transport, nodes, throttle: new Throttle(), turns: new Map(), onRetry };
+    super(new Scope(cluster, {}, { ...defaults, codec: text }));
+  }
+
+  /** Returns a bucket, whose options are the defaults of its calls. The default bucket has the name "". */
+  bucket<T = string>(name: string, options: BucketOptions<T> = {}): Bucket<T> {
+    if (typeof name !== "string") throw new TypeError("a bucket's name must be a string");
+    const all = { ...this.scope.options, ...checked(options, [...DEFAULTS, "codec", "merge"]) } as Scope<T>["options"];
+    if (!all.codec.encode) throw new TypeError("codec must be text, json(), bytes, or an object like them");
+    return new Bucket(new Scope(this.scope.cluster, { bucket: name || undefined }, all));
+  }
+}

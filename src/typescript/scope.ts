@@ -1,0 +1,96 @@
+import type { Codec } from "./codecs";
+import { type Cluster, Dispatch, type Request } from "./dispatch";
+import { aborted, hasCode, OUTAGE, Refused } from "./errors";
+import { type AllOptions, checked, type Defaults } from "./options";
+import { type Limit, Semaphore, sleep } from "./waiting";
+import { type Bytes, keyOf, type Name, type Query } from "./wire";
+
+export interface BucketOptions<T> extends Defaults {
+  codec?: Codec<T>;
+  /** Combines siblings. The result must not depend on their order, or on how often they are merged. */
+  merge?: (siblings: T[]) => T;
+}
+
+/** A call's options, completed by the defaults. */
+export type Call = AllOptions & Limit & { timeout: number };
+
+/** Returns the call with its whole timeout ahead, for its next page or piece. */
+export function renewed(call: Call): Call {
+  return { ...call, deadline: performance.now() + call.timeout };
+}
+
+/** Sends the requests of one bucket or collection. */
+export class Scope<T> {
+  constructor(
+    readonly cluster: Cluster,
+    readonly place: { bucket?: string; collection?: string },
+    readonly options: BucketOptions<T> & { codec: Codec<T> },
+  ) {}
+
+  /** Begins a call that takes the options `names`. */
+  call<Given extends AllOptions>(options: Given, ...names: (keyof Given & string)[]): Call {
+    const given = checked(options, [...names, "timeout", "signal"]);
+    return renewed({ timeout: 10_000, deadline: 0, ...this.options, ...given });
+  }
+
+  send<Reply>(limit: Limit, request: Request): Promise<Reply> {
+    return new Dispatch(this.cluster, { ...request, query: { ...this.place, ...request.query } }, limit).run();
+  }
+
+  /** Runs one round of a watch. Returns undefined after an outage or an abort. */
+  async poll<Reply>(call: Call, path: string, query: Query, until?: number): Promise<Reply | undefined> {
+    const waitsUntil = until ?? performance.now() + 10_000;
+    try {
+      return await this.send<Reply>({ ...call, deadline: waitsUntil + call.timeout }, { path, query, waitsUntil });
+    } catch (error) {
+      if (!hasCode(error, [...OUTAGE, "STORAGE_FAILED", "ABORTED"])) throw error;
+      await sleep(250, call.signal);
+      return undefined;
+    }
+  }
+
+  /** Yields up to `call.limit` items of a listing. */
+  async *list<Item>(call: Call, path: string, query: Query): AsyncGenerator<Item> {
+    let after: string | undefined;
+    for (let left = call.limit ?? Infinity; left > 0 && after !== ""; ) {
+      const paging = { r: call.r, prefix: call.prefix || undefined, after, limit: Math.min(left, 1000) };
+      const request = { path, query: { ...query, ...paging }, isScan: !this.place.collection };
+      const page: { items: Item[]; after: string } = await this.send(renewed(call), request);
+      yield* page.items;
+      left -= page.items.length;
+      after = page.after;
+    }
+  }
+
+  /** Runs `work` after this client's earlier work of the same kind on the key. */
+  async inTurn<R>(kind: "update" | "lock", key: string, limit: Limit, work: () => Promise<R>): Promise<R> {
+    const name = JSON.stringify([kind, this.place, key]);
+    const turn = this.cluster.turns.get(name) ?? new Semaphore();
+    this.cluster.turns.set(name, turn);
+    if (!(await turn.acquire(limit))) {
+      if (limit.signal?.aborted) throw aborted(limit.signal);
+      throw new Refused(kind === "lock" ? "LOCK_BUSY" : "TIMED_OUT", `an earlier ${kind} of "${key}" has not ended`);
+    }
+    return work().finally(() => {
+      turn.release();
+      if (turn.holders === 0) this.cluster.turns.delete(name);
+    });
+  }
+
+  encode(value: T): Uint8Array {
+    return this.options.codec.encode(value);
+  }
+
+  decode(key: Name, stored: Uint8Array): T {
+    try {
+      return this.options.codec.decode(stored);
+    } catch (cause) {
+      throw new TypeError(`the codec cannot decode "${keyOf(key)}": read that key with the codec bytes`, { cause });
+    }
+  }
+}
+
+/** Returns a value that came within a reply. */
+export function inlineBytes({ text, base64 = "" }: Bytes): Uint8Array {
+  return text === undefined ? Buffer.from(base64, "base64") : Buffer.from(text);
+}

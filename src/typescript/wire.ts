@@ -1,0 +1,59 @@
+// The requests and replies of the routes under /v2 (docs/reference/http.md).
+import { InDoubt, Refused, type StarlingError } from "./errors";
+
+export type Name = string | { base64: string };
+export type Bytes = { text?: string; base64?: string; path?: string };
+export type Content = Bytes & { size: number; content_type?: string; ttl_ms?: number };
+export type Entry = { key: Name; values: Content[]; context: string; version?: number };
+export type Written = { siblings: number; context?: string; stand_ins?: string[]; current?: Entry };
+export type AtomicEntry = { key: Name; value: Content | null; version: number; ttl_ms?: number; type?: string };
+export type AtomicWritten = { applied?: boolean; version: number; current?: AtomicEntry };
+export type Failure = { name: string; message: string; acked: string[]; retry_after_ms?: number };
+export type Batch = { items: (Entry & { error?: Failure })[] };
+export type Members = { cluster_id: string; members: { url: string | null; zone: string; self: boolean }[] };
+export type Query = Record<string, string | number | bigint | boolean | undefined>;
+
+export function errorOf({ name, message, acked, retry_after_ms = 0 }: Failure): StarlingError {
+  if (name === "IN_DOUBT") return Object.assign(new InDoubt(name, message), { acked });
+  if (name === "NOT_FOUND" && message.includes("/v2/"))
+    return new Refused("UNSUPPORTED", `this client needs nodes of release 0.6 or later: ${message}`);
+  return Object.assign(new Refused(name, message), { retryAfter: retry_after_ms });
+}
+
+/** Returns a listed key. If it is not UTF-8, its bytes from 0x80 become U+DC80 to U+DCFF, which bytesOf() reverses. */
+export function keyOf(name: Name): string {
+  if (typeof name === "string") return name;
+  return atob(name.base64).replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(0xdc00 + byte.charCodeAt(0)));
+}
+
+export function bytesOf(name: string): Uint8Array {
+  if (typeof name !== "string") throw new TypeError(`a key or name must be a string, not ${typeof name}`);
+  if (!/\p{Surrogate}/u.test(name)) return Buffer.from(name);
+  if (/^[\p{ASCII}\udc80-\udcff]*$/u.test(name)) return Buffer.from(name, "latin1");
+  throw new TypeError(`${JSON.stringify(name)} has half of a character: cut strings between code points`);
+}
+
+export function base64(bytes: Uint8Array | undefined): Name | undefined {
+  return bytes && { base64: Buffer.from(bytes).toString("base64") };
+}
+
+export function percentEncoded(name: string): string {
+  const bytes = Buffer.from(bytesOf(name)).toString("latin1");
+  return bytes.replace(/[^\w.:-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
+}
+
+/** Returns the path of a key. URLs cannot have the segments "." and "..", so those keys go in the query. */
+export function pathOf(route: string, key: string): string {
+  return `/v2/${route}/${key === "." || key === ".." ? "-?key=" : ""}${percentEncoded(key)}`;
+}
+
+export function withQuery(path: string, query: Query): string {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined);
+  const pairs = given.map(([name, value]) => `${name}=${percentEncoded(String(value))}`);
+  return path + (path.includes("?") ? "&" : "?") + pairs.join("&");
+}
+
+export function duration(ms: number | undefined): string | undefined {
+  if (ms === undefined) return undefined;
+  return ms === Infinity ? "never" : `${Math.max(Math.ceil(ms), 1)}ms`;
+}
