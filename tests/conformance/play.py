@@ -90,8 +90,8 @@ class Nodes:
         return None if asked == wanted else f"asked for were {asked}, and not {wanted}"
 
 
-def main():
-    with Nodes(read("calls.json")["cases"][int(sys.argv[1])]) as nodes:
+def main(kind=Nodes):
+    with kind(read("calls.json")["cases"][int(sys.argv[1])]) as nodes:
         print(*nodes.addresses, flush=True)
         sys.stdin.read()
         sys.exit(nodes.wrong())

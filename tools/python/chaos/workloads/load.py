@@ -1,5 +1,6 @@
 """Runs the workloads in threads, at the planned rate."""
 
+import functools
 import importlib.util
 import itertools
 import random
@@ -15,13 +16,15 @@ from chaos.drivers.http import Http
 from chaos.drivers.kvcli import Kvcli
 from chaos.drivers.python import Python, PythonAtomicItems, connect
 from chaos.drivers.redis import Redis, RedisTransactions
+from chaos.drivers.typescript import TypeScript
 from chaos.history import History
 from chaos.plan import Plan
 from chaos.workloads.session import Session
 from chaos.workloads.steps import ATOMIC_ITEMS, COLLECTIONS, DATA_MODEL, WORKLOADS
 
 DRIVERS: dict[str, type[Driver]] = {"python": Python, "http": Http, "kvcli": Kvcli, "redis": Redis,
-                                    "redis-multi": RedisTransactions, "python-items": PythonAtomicItems}
+                                    "redis-multi": RedisTransactions, "python-items": PythonAtomicItems,
+                                    "typescript": TypeScript}
 LARGE_WRITES = 3  # per client and run: replaced values occupy the disks for hours
 
 
@@ -78,12 +81,15 @@ class Load:
         listener = DRIVERS[client].listener
         if not self.target.endpoints(listener):
             return f"the address of a node's listen.{listener}"
+        if client == "typescript":
+            return TypeScript.obstacle(self.target)
         return "python3-redis" if listener == "redis" and not importlib.util.find_spec("redis") else None
 
     def start_possible(self) -> dict[str, str]:
         """Starts the workloads that have become possible. Returns what the other workloads and clients need."""
         features = usable_features(self.target)
         lacking = {}
+        obstacle_of = functools.cache(self.client_obstacle)
         for name in self.plan.workloads:
             workload = WORKLOADS[name]
             if workload.feature and workload.feature not in features:
@@ -91,7 +97,7 @@ class Load:
                 if workload.feature == ATOMIC_ITEMS and self.plan.attach:
                     lacking[f"workload {name}"] = f"atomic items in bucket {self.target.bucket}{ATOMIC_ITEMS_SUFFIX}"
                 continue
-            obstacles = {client: self.client_obstacle(client) for client in workload.clients}
+            obstacles = {client: obstacle_of(client) for client in workload.clients}
             lacking |= {f"client {client}": needed for client, needed in obstacles.items() if needed}
             if name not in self.keys and (clients := [client for client in workload.clients if not obstacles[client]]):
                 self.start(name, clients)

@@ -61,7 +61,7 @@ class Session:
         if op.startswith("atomic.") and last["outcome"] == "in_doubt" and message and any(
                 attempt["error"].endswith(message) for attempt in attempts):
             # The retry was not applied, so the outcome is that of the attempt in doubt, at the node that it names.
-            node = next(({"node": endpoint.node} for endpoint in self.driver.target.endpoints("client")
+            node = next(({"node": endpoint.node} for endpoint in self.driver.target.endpoints(self.driver.listener)
                          if re.search(rf"{re.escape(str(endpoint))}\b", message)), node)
         return [{**attempt, **node} for attempt in (*attempts, {"began": began, "ended": self.history.now(), **last})]
 

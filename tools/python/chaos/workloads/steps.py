@@ -45,7 +45,7 @@ def items(session: Session, collection: str) -> None:
     chance = session.chance
     action, = chance.choices(["item", "query", "count", "watch"], [55, 20, 5, 20])
     prefix = chance.choice(["", "", "b"])
-    if action == "item":
+    if action == "item" or session.driver.name != "python":
         plain(session, f"{collection}/{chance.choice(ranges.SORT_KEYS)}")
     elif action == "query":
         ranges.query(session, collection, prefix=prefix, start=chance.choice(["", "", "b2"]),
@@ -109,13 +109,13 @@ class Workload(NamedTuple):
 DATA_MODEL = "atomic.get"  # arrived together with expiry and overwrite
 COLLECTIONS = "item.query"
 ATOMIC_ITEMS = "item.atomic"
-EVERY_CLIENT = ("python", "http", "kvcli")
+EVERY_CLIENT = ("python", "http", "kvcli", "typescript")
 WORKLOADS = {
     "plain": Workload(plain, (*EVERY_CLIENT, "python", "http", "http", "http"), 8, 12),
     "quorums": Workload(quorums, (*EVERY_CLIENT, "http"), 4, 12),
     "overwrite": Workload(overwrite, EVERY_CLIENT, 2, 30, DATA_MODEL),
     "expiry": Workload(expiry, EVERY_CLIENT, 6, 20, DATA_MODEL),
-    "items": Workload(items, ("python", "python"), 2, 60, COLLECTIONS),
+    "items": Workload(items, ("python", "python", "typescript"), 2, 60, COLLECTIONS),
     "large": Workload(large, EVERY_CLIENT, 1, 4, "kv.upload"),
     "atomic": Workload(atomic, (*EVERY_CLIENT, "http", "http"), 3, 60, DATA_MODEL),
     "atomic-items": Workload(atomic, ("python-items",) * 3, 2, 60, ATOMIC_ITEMS, "-{0}/{0}"),

@@ -1,0 +1,143 @@
+// Every call, on a healthy cluster.
+import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { getEventListeners, once } from "node:events";
+import { createReadStream } from "node:fs";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { bytes, Client, json, LockLost } from "starling-kv";
+import { addresses, all, range } from "./support.mjs";
+
+const clients = addresses.map((address) => new Client(address, { timeout: 60_000 }));
+const [db, other] = clients;
+
+test("any text is a key, a name or a value", async () => {
+  const names = [".", "..", "-", "a/../b", "/", "a+b c", "100%?#&=", "\ufeffgrüße 🐦", "\n", "__proto__"];
+  const keys = [...names, "\0\udcff"];
+  const bucket = db.bucket("a+b ü");
+  for (const key of keys) await bucket.put(key, key === "." ? "" : "\ufeff\0ü");
+  deepEqual((await all(bucket.keys())).sort(), keys.sort());
+  deepEqual([...(await bucket.getMany(keys)).keys()], keys);
+  deepEqual([await bucket.get("."), await bucket.get("..")], ["", "\ufeff\0ü"]);
+  for (const name of names) {
+    await bucket.collection(name).put(name, name);
+    equal((await all(bucket.collection(name).query({ prefix: name })))[0].value, name);
+    await bucket.atomic.put(name, name);
+  }
+  deepEqual((await all(bucket.atomic.keys())).sort(), names.sort());
+});
+
+test("mistakes are refused", async () => {
+  throws(() => new Client(addresses, { timeOut: 1 }), /no option "timeOut"/);
+  throws(() => new Client({ nodes: addresses }), /must name nodes/);
+  throws(() => db.bucket("b", { codec: json }), /json\(\)/);
+  for (const options of [{ ifVersion: 0 }, { ttl: 0 }, { ttl: "5m" }, { context: null }, 60, AbortSignal.abort()])
+    await rejects(db.put("mistake", "v", options), TypeError);
+  await rejects(db.put("mistake", {}), /codec/);
+  await rejects(db.get(undefined), TypeError);
+  await rejects(db.get(""), { name: "Refused", code: "INVALID" });
+  await rejects(db.put("mistake", "v", { w: 17 }), { name: "Refused", code: "INVALID" });
+  await rejects(db.collection("c").put("k", "x".repeat(9 << 20)), { name: "Refused", code: "INVALID" });
+  await rejects(db.collection("c").deleteRange({ prefix: undefined }), TypeError);
+  equal(await db.get("mistake"), undefined);
+});
+
+test("concurrent updates lose nothing", async () => {
+  const options = { codec: json(), merge: (lists) => [...new Set(lists.flat())] };
+  const places = [
+    (client) => client.bucket("b", options),
+    (client) => client.bucket("atomic", options).collection("c"),
+  ];
+  for (const place of places) {
+    await Promise.all(range(120).map((n) => place(clients[n % 3]).update("list", (list = []) => [...list, n])));
+    deepEqual(new Set(await place(db).get("list")), new Set(range(120)));
+    await place(db).put("list", [], { ttl: 600_000 });
+    await place(db).update("list", async () => [1]);
+    ok((await place(db).read("list")).ttl <= 600_000);
+    await place(db).delete("list");
+    equal(await place(db).touch("list", Infinity), false);
+  }
+});
+
+test("siblings need a merge", async () => {
+  for (const value of ["a", "b"]) await db.put("siblings", value, { context: "" });
+  await rejects(db.update("siblings", String), { code: "TOO_MANY_SIBLINGS" });
+  equal((await db.put("siblings", "c")).siblings, 1);
+});
+
+test("batches and listings span pages", async () => {
+  const entries = range(1100).map((n) => [String(n).padStart(4, "0"), `v${n}`]);
+  const [bucket, keys] = [db.bucket("batch"), entries.map(([key]) => key)];
+  await bucket.putMany(entries);
+  await bucket.deleteMany(keys.slice(150));
+  deepEqual([...(await bucket.getMany(keys))], entries.slice(0, 150));
+  const items = bucket.collection("c");
+  await items.putMany(entries);
+  equal((await all(items.query({ limit: 1050, reverse: true }))).at(-1).key, "0050");
+  equal(await items.count({ prefix: "" }), 1100);
+  equal(await items.deleteRange("all"), 1100);
+});
+
+test("thousands of calls share a signal and count exactly", async () => {
+  const { signal } = new AbortController();
+  const sums = await Promise.all(range(2000).map(() => db.atomic.add("hot", 1, { signal })));
+  deepEqual(new Set(sums.map(({ value }) => value - 1)), new Set(range(2000)));
+  deepEqual(getEventListeners(signal, "abort"), []);
+});
+
+test("counters have 64 bits, and an idempotency key counts once", async () => {
+  for (const client of clients)
+    equal((await client.atomic.add("big", 2n ** 62n + 1n, { idempotencyKey: "öne" })).value, 2n ** 62n + 1n);
+  await rejects(db.atomic.add("big", 1), RangeError);
+});
+
+test("streams have any size, and a broken one stores nothing", async () => {
+  for (const value of [0, 1 << 20, 9_000_001].map((size) => randomBytes(size))) {
+    await db.upload("file", new Blob([value]).stream(), { contentType: "video/mp4" });
+    const { size, contentType, body } = await other.download("file");
+    deepEqual([size, contentType, Buffer.concat(await all(body)).equals(value)], [value.length, "video/mp4", true]);
+  }
+  function* broken() {
+    yield randomBytes(3 << 20);
+    throw new Error("unreadable");
+  }
+  await rejects(db.upload("file", broken()), /unreadable/);
+  await rejects(db.upload("file", createReadStream("no such file")), { code: "ENOENT" });
+  equal((await db.bucket("", { codec: bytes }).get("file")).length, 9_000_001);
+  await rejects(db.get("file"), /codec bytes/);
+});
+
+test("a watch resumes at a position, and ends at an abort", async () => {
+  const [items, stop] = [db.collection("watched"), new AbortController()];
+  await items.put("a", "1", { w: "all" });
+  const { position } = (await items.watch().next()).value;
+  await items.delete("a");
+  for await (const { key, deleted } of items.watch({ position, signal: stop.signal })) {
+    deepEqual([key, deleted], ["a", true]);
+    setTimeout(() => stop.abort(), 50);
+  }
+});
+
+test("a lock has one holder, and rising tokens", async () => {
+  let last = 0;
+  const work = async ({ token }) => {
+    ok(token > last);
+    last = token;
+    await sleep(5);
+    equal(last, token);
+  };
+  await Promise.all(range(30).map((n) => clients[n % 3].lock("lock", work)));
+  await db.lock("lock", async () => {
+    for (const client of [db, other]) {
+      for (const wait of [0, 100]) await rejects(client.lock("lock", work, { wait }), { code: "LOCK_BUSY" });
+      await rejects(client.lock("lock", work, { signal: AbortSignal.timeout(100) }), { code: "ABORTED" });
+    }
+  });
+  equal((await db.atomic.get("lock")).version, 0);
+});
+
+test("a holder learns that its lock is lost", async () => {
+  const steal = () => other.atomic.delete("stolen");
+  const waitForLoss = ({ signal }) => Promise.all([once(signal, "abort"), steal()]);
+  for (const work of [steal, waitForLoss]) await rejects(db.lock("stolen", work, { lease: 1500 }), LockLost);
+});

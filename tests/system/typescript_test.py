@@ -1,0 +1,122 @@
+"""The TypeScript package on real nodes: the cases in typescript/, its installation, and its guide."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+import harness
+import pki
+import secured
+from lab.npm import MODULES, compile_package, tool
+from lab.programs import SOURCE, version
+from lab.typescript import Bridge
+
+GUIDE = (SOURCE / "docs/develop/typescript.md").read_text()
+SHOP = SOURCE / "docs/examples/shop.mjs"
+
+
+class TypeScript(secured.SecuredTest):
+    def setUp(self):
+        super().setUp()
+        compile_package()
+
+    def node(self, name, *arguments, **settings):
+        return super().node(name, *arguments, node__zone=name, **settings)
+
+    def execute(self, *words, folder=".", **variables):
+        done = subprocess.run(words, cwd=self.root / folder, env={**os.environ, **variables}, capture_output=True,
+                              text=True, timeout=600)
+        self.assertEqual(done.returncode, 0, f"{words}\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    def run_cases(self, *names, **variables):
+        """Each file must also end by itself."""
+        nodes = json.dumps([{"address": node.http, "zone": node.name, "pid": node.process.pid} for node in self.nodes])
+        for name in names:
+            with self.subTest(name):
+                self.execute("node", SOURCE / f"tests/system/typescript/{name}.mjs", NODES=nodes, **variables)
+
+    def test_an_open_cluster(self):
+        self.cluster(secured=False)[0].call("bucket.set", "atomic", {"items": "atomic"})
+        self.run_cases("scripted", "calls", "faults")
+
+    def test_a_secured_cluster(self):
+        node = self.cluster()[0]
+        self.kvcli(node, "bucket", "set", "atomic", "--items", "atomic")
+        self.add_user(node, "reader", "--read-all")
+        pki.Certificate(self.root, "foreign")
+        self.run_cases("logins", "calls", "faults", STARLING_LOGIN=self.add_user(node, "shop", "--write-all").path)
+
+    def test_an_operators_certificates(self):
+        ca = pki.Certificate(self.root, "ca")
+        server = pki.Certificate(self.root, "server", ca, "subjectAltName=IP:127.0.0.1")
+        pki.Certificate(self.root, "shop", ca, pki.CLIENT)
+        node = self.node("node").configure(certificate=server.file, private_key=server.key, client_ca=ca.file)
+        login = self.add_user(node.start("ready:"), "shop", "--write-all").path
+        login.write_text(f'certificate = "shop.pem"\nprivate_key = "shop.key"\nca = """\n{ca.pem}"""\n')
+        self.assertEqual(Bridge([node.http], "", login=login).call("put", "k", b"v")["siblings"], 1)
+
+    def test_installation_and_the_guide(self):
+        self.assertEqual(json.loads((SOURCE / "package.json").read_text())["version"], version())
+        checkout = self.root / "checkout"
+        shutil.copytree(SOURCE / "src/typescript", checkout / "src/typescript")
+        for name in "package.json", ".gitignore", "LICENSE":
+            shutil.copy(SOURCE / name, checkout)
+        npm = {"npm_config_prefer_offline": "true", "npm_config_audit": "false", "npm_config_update_notifier": "false"}
+        self.execute("sh", "-ec", "git init; git add .; git -c user.name=test -c user.email=test commit -m all;"
+                     "npm install; npm pack", folder=checkout, **npm)
+        node = self.node("node", False).start("ready:")
+        for folder, source in ("tarball", next(checkout.glob("*.tgz"))), ("git", f"git+file://{checkout}"):
+            project = self.root / folder
+            project.mkdir()
+            (project / "package.json").write_text("{}")
+            self.execute("npm", "install", source, folder=project, **npm)
+            self.assertEqual([path.name for path in project.glob("node_modules/[!.]*")], ["starling-kv"])
+            script = f"new (require('starling-kv').Client)('{node.http}').get('k').then(console.log)"
+            self.assertEqual(self.execute("node", "-e", script, folder=project), "undefined\n")
+
+        code = "".join(re.findall(r"```ts\n(.*?)```", GUIDE, re.DOTALL)).replace("127.0.0.1:4703", node.http)
+        code = re.sub(r"(.*); // => (.*)", r"deepStrictEqual(\1, \2);", code)
+        (project / "guide.mts").write_text(f'import {{ deepStrictEqual }} from "node:assert";\n{code}')
+        (project / "film.mp4").write_bytes(film := os.urandom(1_500_000))
+        self.execute(tool("tsc"), "--strict", "--module", "node16", "--lib", "es2022", "--skipDefaultLibCheck",
+                     "--typeRoots", MODULES / "@types", "--types", "node", "guide.mts", folder=project)
+        self.assertEqual(self.execute("node", "guide.mjs", folder=project), "a1\n09:05 hi\n09:00 hello\n")
+        self.assertTrue((project / "copy.mp4").read_bytes() == film)
+
+    def test_the_shop_survives_the_only_node_that_it_was_given(self):
+        self.assertTrue(SHOP.read_text() in GUIDE, "the guide's listing differs from shop.mjs")
+        node, port = self.cluster(secured=False)[0], str(next(harness.PORTS))
+        shop = self.enterContext(subprocess.Popen(["node", SHOP, node.http, port], stdout=subprocess.PIPE))
+        self.addCleanup(shop.kill)
+        shop.stdout.readline()
+        for command, output in re.findall(r"\$ (curl .*)\n(.*\n)", GUIDE):
+            self.assertEqual(self.execute("sh", "-c", command.replace("8080", port), no_proxy="*"), output)
+        browser = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        browser.addheaders = [("Cookie", "session=" + (self.root / "cookies").read_text().split()[-1])]
+
+        def request(method, path, form=""):
+            return browser.open(urllib.request.Request(f"http://127.0.0.1:{port}{path}", form.encode(), method=method),
+                                timeout=harness.PATIENCE)
+
+        def buy(number):
+            if number == 30:
+                node.kill()
+            json.load(request("POST", "/cart", f"item={number}"))
+            return json.load(request("POST", "/orders"))["order"]
+
+        with self.assertRaisesRegex(OSError, "401"):
+            request("POST", "/login", "name=ann&password=wrong")
+        with request("GET", "/chat") as chat, ThreadPoolExecutor(8) as pool:
+            self.assertEqual(sorted(pool.map(buy, range(80))), list(range(2, 82)))
+            self.assertEqual(sorted(map(int, json.load(request("DELETE", "/cart", "item=tea")))), list(range(80)))
+            json.load(request("POST", "/chat", "message=bye"))
+            self.assertIn(b'data: {"user":"ann","message":"bye"}\n', chat)
+
+
+if __name__ == "__main__":
+    harness.main()
