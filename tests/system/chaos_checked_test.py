@@ -103,7 +103,7 @@ class Checked(unittest.TestCase):
             self.assertLessEqual(count.excused_share, EXCUSED_MAX[count.rule], output)
         self.assertEqual(list(self.data.iterdir()), [])
         done = [op for op in self.recorded("op") if op["attempts"][-1]["outcome"] == "done"]
-        self.assertEqual({op["via"] for op in done}, {"python", "http", "kvcli", "redis", "redis-multi"})
+        self.assertEqual({op["via"] for op in done}, {"python", "http", "kvcli", "typescript", "redis", "redis-multi"})
         self.assertLessEqual({"plain", "overwrite", "expiry", "items", "large", "atomic", "atomic-items"},
                              {op["workload"] for op in done})
         self.assertLessEqual({("touch", None, None), ("get", "one", None), ("get", "all", None), ("put", "one", None),

@@ -13,6 +13,7 @@ import redis
 
 import harness
 from lab.programs import SOURCE, execute, program
+from lab.typescript import Bridge
 
 sys.path.insert(0, str(SOURCE / "src/python"))
 import starling  # noqa: E402
@@ -97,6 +98,23 @@ class AsyncPython(Python):
         return asyncio.run(run())
 
 
+class TypeScript:
+    def __init__(self, node, bucket):
+        self.call = Bridge([node.settings["listen.http"]], bucket, timeout=60_000).call
+
+    def put(self, key, value):
+        self.call("put", key, value.encode())
+
+    def get(self, key):
+        return self.call("get", key).decode()
+
+    def add(self, key):
+        return self.call("atomic.add", key, 1)["value"]
+
+    def put_item_if(self, version, collection, key, value):
+        return self.call("atomic.put", key, value.encode(), collection=collection, ifVersion=version)["applied"]
+
+
 class MessagePack:
     def __init__(self, node, bucket):
         self.node, self.options = node, {"bucket": bucket}
@@ -146,7 +164,7 @@ class Redis:
             return client.incr(key)
 
 
-GENERAL = [Kvcli, Curl, Python, AsyncPython, MessagePack]
+GENERAL = [Kvcli, Curl, Python, AsyncPython, TypeScript, MessagePack]
 
 
 def condition_of(version):
@@ -186,7 +204,7 @@ class Healthy(harness.SharedCluster, Checks):
         self.check_values(clients([*GENERAL, Text], self.members, ""), "grüße")
 
     def test_large_values(self):
-        self.check_values(clients([Kvcli, Curl, Text], self.members, ""), os.urandom(4_500_000).hex())
+        self.check_values(clients([Kvcli, Curl, TypeScript, Text], self.members, ""), os.urandom(4_500_000).hex())
 
     def test_a_counter(self):
         self.check_counter(clients([*GENERAL, Redis], self.members, REDIS_BUCKET))

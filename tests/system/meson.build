@@ -49,6 +49,8 @@ foreach priority, subjects : {
   endforeach
 endforeach
 
+test('system typescript', python, args: files('typescript_test.py'),
+  kwargs: deep_system_test + {'suite': ['system', 'deep', 'typescript'], 'depends': [kvnode, kvcli]})
 test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
 test('system openapi client', python, args: files('openapi_client_test.py'), kwargs: deep_system_test + {'depends': kvnode})
 test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
