@@ -10,6 +10,7 @@ import urllib.parse
 import urllib.request
 
 import harness
+from dashboard_test import GRAPHS, query
 
 TOP = pathlib.Path(__file__).resolve().parent.parent.parent
 MONITORING = TOP / "configs/monitoring"
@@ -30,11 +31,9 @@ def fetch(url):
         return answer.read().decode()
 
 
-def expressions():
-    """What the alerts and the board ask, with a window that suits a test of seconds."""
-    board = json.loads((MONITORING / "grafana.json").read_text())
-    asked = [target["expr"] for panel in board["panels"] for target in panel["targets"]]
-    return [expr.replace("$__rate_interval", "5s") for expr in asked]
+def expression(graph, nodes):
+    """Returns a graph's query for the nodes that match a pattern, with a window that suits a test of seconds."""
+    return query(graph).replace("$__rate_interval", "5s").replace("$node", nodes)
 
 
 class MetricsTest(harness.SystemTest):
@@ -92,9 +91,14 @@ class MetricsTest(harness.SystemTest):
                     client.call(f"kv.{call[0]}", f"key{second}", *call[1:])
                 client.call("kv.scan", {})
                 harness.elapse(1, "one scrape interval, in which no alert may fire")
-        for expr in expressions():
-            with self.subTest(expr):
-                self.assertTrue(self.ask(server, expr) or "outcome!=" in expr)
+        for graph in GRAPHS:
+            with self.subTest(graph["title"]):
+                series = self.ask(server, expression(graph, ".*"))
+                self.assertTrue(series or "noValue" in graph["fieldConfig"]["defaults"])
+                labels = re.findall(r"{{(\w+)}}", graph["targets"][0]["legendFormat"])
+                legends = {tuple(one["metric"][label] for label in labels) for one in series}
+                self.assertEqual(len(legends), len(series), "two series have the same name")
+                self.assertEqual(self.ask(server, expression(graph, "another-node")), [])
         self.assertLessEqual(self.firing(server), {"StarlingDiskFills"})  # others may fill this disk meanwhile
 
         nodes[2].kill()
