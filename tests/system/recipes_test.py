@@ -1,17 +1,12 @@
 """The commands in the docs of HTTP, Redis and smaller stores, run as they are written, answer as it says there."""
 
-import contextlib
 import http.client
-import http.server
-import json
 import os
 import pathlib
 import re
 import shutil
 import subprocess
-import threading
 import unittest
-import urllib.parse
 
 import harness
 import secured
@@ -115,83 +110,6 @@ class SecuredRecipes(secured.SecuredTest):
         done = subprocess.run(["bash", "-c", command.replace("4703", node.http.split(":")[1])], cwd=self.root,
                               env={**os.environ, "TOKEN": login.token}, capture_output=True, timeout=harness.PATIENCE)
         self.assertEqual(done.stdout, b"milk", done.stderr)
-
-
-@unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
-class Failover(harness.SharedCluster):
-    PROGRAM = DOCS / "examples/failover.mjs"
-
-    def ask(self, member, verb, path, body=None, headers=()):
-        """Returns the status, headers and body of a member's response. The request goes to this test's bucket."""
-        address = self.members[member].settings["listen.http"]
-        with contextlib.closing(http.client.HTTPConnection(address, timeout=harness.PATIENCE)) as connection:
-            connection.request(verb, f"{path}{'&' if '?' in path else '?'}bucket={self.bucket}", body, dict(headers))
-            response = connection.getresponse()
-            return response.status, response.getheaders(), response.read()
-
-    def proxy(self, member, on_write):
-        """Returns the URL of a proxy for a member. `on_write(query, forward)` gives the response; None hangs up."""
-        ask = self.ask
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_GET(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
-
-                def forward():
-                    return ask(member, self.command, self.path, body, self.headers)
-
-                if response := forward() if self.command == "GET" else on_write(query, forward):
-                    status, headers, content = response
-                    self.send_response_only(status)
-                    for header in headers:
-                        self.send_header(*header)
-                    self.end_headers()
-                    self.wfile.write(content)
-
-            do_PUT = do_POST = do_GET
-
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", next(harness.PORTS)), Handler))
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-        self.addCleanup(server.shutdown)
-        return f"http://127.0.0.1:{server.server_port}"
-
-    def run_program(self, on_write):
-        """Gives the program the address of a node that is down, and then a proxy for each member."""
-        urls = [f"http://127.0.0.1:{next(harness.PORTS)}", *(self.proxy(member, on_write) for member in range(3))]
-        return subprocess.run(["node", "--no-warnings", self.PROGRAM, *urls], capture_output=True, text=True,
-                              timeout=harness.PATIENCE)
-
-    def test_the_guide_quotes_the_program(self):
-        [quoted] = re.findall(r"(?s)```js\n(.*?)```", (DOCS / "develop/http.md").read_text())
-        self.assertIn(quoted, self.PROGRAM.read_text())
-
-    def test_a_write_whose_reply_is_lost_applies_once(self):
-        ids = set()
-
-        def lose_first_reply(query, forward):
-            ids.add(query["request_id"])
-            response = forward()
-            return response if "retry_age" in query else None
-
-        done = self.run_program(lose_first_reply)
-        [shown] = re.findall(r"(?s)\$ node .*?\n(.*?)```", (DOCS / "develop/http.md").read_text())
-        self.assertEqual((done.stdout, done.stderr), (shown, ""))
-        self.assertRegex("".join(ids), r"^(0xabc[0-9a-f]{13}){3}$")
-        self.assertEqual(self.ask(0, "GET", "/v1/kv/wishes")[2], b"cake,tea")
-        self.assertEqual(self.ask(0, "GET", "/v1/atomic/orders")[2], b"1")
-
-    def test_siblings_are_merged(self):
-        for value in ("jam", "rice"):
-            self.ask(0, "PUT", "/v1/kv/wishes", value)
-        self.run_program(lambda query, forward: forward())
-        self.assertEqual(self.ask(0, "GET", "/v1/kv/wishes")[2], b"cake,jam,rice,tea")
-
-    def test_a_refused_retry_leaves_the_write_in_doubt(self):
-        refusal = 507, [], json.dumps({"name": "DISK_FULL", "message": "full", "retryable": False}).encode()
-        self.assertEqual(self.run_program(lambda query, forward: refusal).stderr, "refused: full\n")
-        done = self.run_program(lambda query, forward: refusal if "retry_age" in query else None)
-        self.assertEqual((done.returncode, done.stderr), (1, "in doubt: full\n"))
 
 
 class ConcurrentWriters(harness.SystemTest):

@@ -1,0 +1,196 @@
+// Failover uses Starling over HTTP, fails over between nodes, and retries a write without applying it twice.
+// It needs Go 1.19 or later and no modules. docs/develop/go-and-java.md explains it.
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/url"
+	"os"
+	"sort"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	attemptTimeout = 3 * time.Second  // a node may take 2 s, and a frozen node never answers
+	retryPeriod    = 15 * time.Second // no attempt starts later than this
+)
+
+// ErrInDoubt marks a write that may have been applied, or may still be. After any other error, nothing was written.
+var ErrInDoubt = errors.New("in doubt")
+
+// Client reads and writes the keys of one bucket. It is safe for concurrent use.
+type Client struct {
+	nodes         []string
+	bucket, token string
+	http          *http.Client
+	current       atomic.Int32 // the index of the node to try first
+}
+
+// NewClient takes at least one URL. The token and the name of the CA's PEM file may be empty.
+func NewClient(nodes []string, bucket, token, caFile string) (*Client, error) {
+	transport := &http.Transport{TLSClientConfig: &tls.Config{}, MaxIdleConnsPerHost: 64}
+	if caFile != "" {
+		pem, err := os.ReadFile(caFile)
+		if err != nil {
+			return nil, err
+		}
+		transport.TLSClientConfig.RootCAs = x509.NewCertPool()
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("%s has no PEM certificate", caFile)
+		}
+	}
+	client := &http.Client{Transport: transport, Timeout: attemptTimeout}
+	return &Client{nodes: nodes, bucket: bucket, token: token, http: client}, nil
+}
+
+// Add adds to an atomic counter, and returns the sum.
+func (c *Client) Add(ctx context.Context, key string, amount int64) (int64, error) {
+	var sum struct {
+		Value int64 `json:"value,string"`
+	}
+	err := c.request(ctx, "POST", fmt.Sprintf("%s&add=%d", c.path("atomic", key), amount), http.Header{}, nil, &sum)
+	return sum.Value, err
+}
+
+// Update replaces the values of a plain key with merge(values), and returns the new value.
+// An absent key has no values, and concurrent writes leave several.
+func (c *Client) Update(ctx context.Context, key string, merge func([][]byte) []byte) ([]byte, error) {
+	var entry struct {
+		Context string
+		Values  []struct {
+			Text, Path string
+			Base64     []byte
+		}
+	}
+	if err := c.request(ctx, "GET", c.path("kv", key), http.Header{}, nil, &entry); err != nil {
+		return nil, err
+	}
+	var values [][]byte
+	for _, value := range entry.Values {
+		if value.Path != "" {
+			return nil, fmt.Errorf("key %q has a large value: stream it from %s", key, value.Path)
+		}
+		values = append(values, append(value.Base64, value.Text...)) // only one of the two is set
+	}
+	merged := merge(values)
+	header := http.Header{"Starling-Context": {entry.Context}}
+	return merged, c.request(ctx, "PUT", c.path("kv", key), header, merged, &struct{}{})
+}
+
+// path puts the key into the query, where even ".." arrives unchanged.
+func (c *Client) path(kind, key string) string {
+	return "/v2/" + kind + "/-?" + url.Values{"bucket": {c.bucket}, "key": {key}}.Encode()
+}
+
+// request tries the nodes in turn, and decodes the JSON of the first success into result.
+func (c *Client) request(ctx context.Context, method, path string, header http.Header, body []byte, result any) error {
+	var id [16]byte
+	if _, err := rand.Read(id[:]); err != nil {
+		return err
+	}
+	// All attempts have the same id. The name is in lower case, or net/http would resend writes without telling us.
+	header["idempotency-key"] = []string{hex.EncodeToString(id[:])}
+	if c.token != "" {
+		header.Set("Authorization", "Bearer "+c.token)
+	}
+	deadline, backoff, inDoubt := time.Now().Add(retryPeriod), 50*time.Millisecond, false
+	for {
+		node := c.current.Load()
+		retry, pause, err := c.attempt(ctx, method, strings.TrimSuffix(c.nodes[node], "/")+path, header, body, result)
+		if retry {
+			inDoubt = method != "GET" // a later refusal says nothing about this attempt
+			c.current.CompareAndSwap(node, (node+1)%int32(len(c.nodes)))
+			pause += backoff + backoff*time.Duration(id[0])/256 // random, so that clients do not return together
+		}
+		if retry && pause < time.Until(deadline) {
+			if backoff < time.Second/2 {
+				backoff *= 2
+			}
+			select {
+			case <-time.After(pause):
+				continue
+			case <-ctx.Done():
+				err = ctx.Err()
+			}
+		}
+		if err != nil && inDoubt {
+			return fmt.Errorf("%w: %v", ErrInDoubt, err)
+		}
+		return err
+	}
+}
+
+// attempt sends a request once. If that fails, it also returns whether to retry, and how long to wait at least.
+func (c *Client) attempt(ctx context.Context, method, target string, header http.Header, body []byte, result any) (
+	retry bool, wait time.Duration, err error) {
+	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
+	if err != nil {
+		return false, 0, err
+	}
+	request.Header = header
+	response, err := c.http.Do(request)
+	if err != nil {
+		return true, 0, err
+	}
+	defer response.Body.Close()
+	answer, err := io.ReadAll(response.Body)
+	if response.StatusCode != http.StatusOK {
+		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
+		err = fmt.Errorf("%s: %s", response.Status, answer)
+		return response.StatusCode >= 500, time.Duration(seconds) * time.Second, err
+	}
+	if err == nil {
+		err = json.Unmarshal(answer, result)
+	}
+	return err != nil, 0, err
+}
+
+// withTea returns the union of comma-separated lists and "tea".
+func withTea(lists [][]byte) []byte {
+	items, seen := []string{"tea"}, map[string]bool{"tea": true}
+	for _, list := range lists {
+		for _, item := range strings.Split(string(list), ",") {
+			if !seen[item] {
+				items, seen[item] = append(items, item), true
+			}
+		}
+	}
+	sort.Strings(items)
+	return []byte(strings.Join(items, ","))
+}
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) < 3 {
+		log.Fatal("usage: go run failover.go CUSTOMER URL...")
+	}
+	ctx, customer := context.Background(), os.Args[1]
+	shop, err := NewClient(os.Args[2:], "shop", os.Getenv("STARLING_TOKEN"), os.Getenv("STARLING_CA"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	orders, err := shop.Add(ctx, "orders/"+customer, 1)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("orders:", orders)
+	wishes, err := shop.Update(ctx, "wishes/"+customer, withTea)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("wishes:", string(wishes))
+}
