@@ -20,6 +20,7 @@ test('system every client', python, args: files('every_client_test.py'), env: sy
   depends: [kvnode, kvcli, example], suite: 'system', timeout: patience)
 test('system reference pages', python, args: [files('reference_test.py'), 'Pages'], env: system_env,
   depends: [kvnode, kvcli], suite: 'system', timeout: patience)
+test('system dashboard', python, args: files('dashboard_test.py'), suite: 'system')
 
 # The others are deep. Those with a higher priority take minutes, and begin early so that none runs alone at the end.
 deep_system_test = {
@@ -53,6 +54,7 @@ test('system typescript', python, args: files('typescript_test.py'),
   kwargs: deep_system_test + {'suite': ['system', 'deep', 'typescript'], 'depends': [kvnode, kvcli]})
 test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
 test('system openapi client', python, args: files('openapi_client_test.py'), kwargs: deep_system_test + {'depends': kvnode})
+test('system failover examples', python, args: files('failover_examples_test.py'), kwargs: deep_system_test)
 test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
 test('system phpredis', python, args: [files('phpredis_test.py'), 'Scalars'], kwargs: deep_system_test)
