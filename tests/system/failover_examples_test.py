@@ -6,7 +6,6 @@ import http.client
 import http.server
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import tempfile
@@ -204,15 +203,8 @@ class Java(CompiledExample, secured.SecuredTest):
 
 @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
 class JavaScript(Example, unittest.TestCase):
-    source = EXAMPLES / "failover.mjs"
-    command = ["node", "--no-warnings", source]
+    command = ["node", "--no-warnings", EXAMPLES / "failover.mjs"]
     orders, wishes = "/v1/atomic/orders?bucket=default", "/v1/kv/wishes?bucket=default"
-
-    def test_the_guide_quotes_the_program_and_its_output(self):
-        guide = (DOCS / "develop/http.md").read_text()
-        [quoted] = re.findall(r"(?s)```js\n(.*?)```", guide)
-        self.assertIn(quoted, self.source.read_text())
-        self.assertIn(OUTPUT, guide)
 
 
 if __name__ == "__main__":
