@@ -71,9 +71,9 @@ void Sibling::on_ready() {
 
 void Sibling::stop() {
   entry_.state = NodeState::stopping;
-  for (Entrance* entrance : {&http_, &redis_}) {
-    entrance->listeners.clear();
-    entrance->port.sockets.clear();
+  for (ListenerGroup* group : {&http_, &redis_}) {
+    group->listeners.clear();
+    group->port.sockets.clear();
   }
   driver_.stop();
 }
@@ -103,18 +103,18 @@ NodeState Sibling::find_state() const {
   return node_.is_established() ? NodeState::unready : NodeState::outside;
 }
 
-void Sibling::update_listeners(Entrance& entrance, Board::Clock::time_point now) {
-  for (const auto& [owner, socket] : entrance.port.sockets) {
-    auto& listener = entrance.listeners[owner];
+void Sibling::update_listeners(ListenerGroup& group, Board::Clock::time_point now) {
+  for (const auto& [owner, socket] : group.port.sockets) {
+    auto& listener = group.listeners[owner];
     if (!launch_.board.should_accept(launch_.number, owner, now)) {
       listener.reset();
     } else if (!listener) {
-      listener = Listener::adopt(loop_, socket.number(), entrance.accept);
-      if (!listener && !std::exchange(entrance.has_failed, true))
+      listener = Listener::adopt(loop_, socket.number(), group.accept);
+      if (!listener && !std::exchange(group.has_failed, true))
         log_.error(
             fmt::format("cannot listen on {}, and keeps trying: stop the program that has taken the port, or raise the "
                         "limit of open files",
-                        to_string(entrance.port.address)));
+                        to_string(group.port.address)));
     }
   }
 }

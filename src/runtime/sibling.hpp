@@ -41,7 +41,8 @@ class Sibling {
   void stop();
 
  private:
-  struct Entrance {
+  /// This node's listeners at a shared port: on its own socket, and on the sockets of nodes that cannot serve.
+  struct ListenerGroup {
     SharedPort& port;
     Listener::OnReady accept{};
     std::map<std::uint32_t, std::unique_ptr<Listener>> listeners{};  ///< by the number of the socket's node
@@ -51,7 +52,7 @@ class Sibling {
   void update();
   void pool_index();
   NodeState find_state() const;
-  void update_listeners(Entrance& entrance, Board::Clock::time_point now);
+  void update_listeners(ListenerGroup& group, Board::Clock::time_point now);
   std::optional<gateway::http::Response> check_shared(std::string_view path) const;
 
   const Launch& launch_;
@@ -63,7 +64,7 @@ class Sibling {
   ShardLane& lane_;
   std::uint64_t index_part_;  ///< the index's capacity by an equal part of the memory
   Address own_http_;
-  Entrance http_{launch_.http}, redis_{launch_.redis};
+  ListenerGroup http_{launch_.http}, redis_{launch_.redis};
   Instant began_;
   bool has_served_{};
   bool holds_redis_{true};
