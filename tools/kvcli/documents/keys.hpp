@@ -12,11 +12,32 @@ inline Json json_of(const api::AnyValue& value, ShownValue) {
   return value.is_large() ? Json{{"size", value.size}} : json_bytes(value.bytes);
 }
 
+/// Returns the values of a listed key, the large ones last.
+inline Json json_of(const api::ScanItem& item, Array<ShownValue>) {
+  Json values = Json::array();
+  for (const std::string& value : item.values) values.push_back(json_bytes(value));
+  for (const api::AnyValue& value : item.large) values.push_back(json_of(value, ShownValue()));
+  return values;
+}
+
+/// Returns the milliseconds that each value has left, or 0 if it never expires.
+inline std::vector<std::int64_t> ttls_of(const api::Holding& read) {
+  std::vector<std::int64_t> ttls;
+  for (const api::AnyValue& value : read.values) ttls.push_back(value.ttl.count());
+  return ttls;
+}
+
+inline std::vector<std::int64_t> ttls_of(const api::ScanItem& item) {
+  std::vector<std::int64_t> ttls;
+  for (const std::chrono::milliseconds ttl : item.ttls) ttls.push_back(ttl.count());
+  ttls.resize(item.values.size());
+  for (const api::AnyValue& value : item.large) ttls.push_back(value.ttl.count());
+  return ttls;
+}
+
 /// When a key and its values expire.
 struct Expiry : Rows {
-  static void fields(Fields& visit, std::chrono::milliseconds ttl, const std::vector<api::AnyValue>& values) {
-    std::vector<std::int64_t> ttls;
-    for (const api::AnyValue& value : values) ttls.push_back(value.ttl.count());
+  static void fields(Fields& visit, std::chrono::milliseconds ttl, const std::vector<std::int64_t>& ttls) {
     JSON_FIELD("ttl_ms", Duration, unless_empty, ttl, "The time until the whole key is gone, if all its values expire");
     JSON_FIELD("ttls_ms", Array<OrNil<Duration>>, if_set, only_if(std::ranges::any_of(ttls, std::identity()), ttls),
                "The time left for each value, or null for never. Absent if none expires");
@@ -47,7 +68,7 @@ struct Get : Document {
     JSON_FIELD("version", Number, if_set, read.version, "Only for an atomic item: its version, or 0 if it is absent");
     JSON_FIELD("origins", Array<Origin>, if_set, only_if(traced, read.origins), "With `--trace`: each value's write");
     JSON_FIELD("trace", Array<TraceStep>, if_set, only_if(traced, read.trace), "With `--trace`: the request's steps");
-    Expiry::fields(visit, read.ttl, read.values);
+    Expiry::fields(visit, read.ttl, ttls_of(read));
     AtomicNamesake::fields(visit, other_kind);
   }
 };
@@ -56,7 +77,7 @@ struct Get : Document {
 struct MgetLine : Document {
   static void fields(Fields& visit, std::string_view key, const api::Holding& read, bool other_kind) {
     KeyValues::fields(visit, key, read);
-    Expiry::fields(visit, read.ttl, read.values);
+    Expiry::fields(visit, read.ttl, ttls_of(read));
     AtomicNamesake::fields(visit, other_kind);
   }
 };
@@ -67,7 +88,7 @@ struct Siblings : Document {
     JSON_FIELD("key", Bytes, always, key, "The key");
     JSON_FIELD("values", Array<ShownValue>, always, read.values, "The values, as `--pick` counts them");
     JSON_FIELD("context", Opaque, always, read.context, "A write with this context replaces these values");
-    Expiry::fields(visit, read.ttl, read.values);
+    Expiry::fields(visit, read.ttl, ttls_of(read));
     AtomicNamesake::fields(visit, other_kind);
   }
 };
@@ -107,25 +128,14 @@ struct Touch : Document {
   }
 };
 
-/// Returns the values of a listed key with their times to live, the large ones last.
-inline std::vector<api::AnyValue> all_values(const api::ScanItem& item) {
-  std::vector<api::AnyValue> values;
-  for (std::size_t i = 0; i < item.values.size(); ++i)
-    values.push_back(
-        {.bytes = item.values[i], .ttl = i < item.ttls.size() ? item.ttls[i] : std::chrono::milliseconds()});
-  values.insert(values.end(), item.large.begin(), item.large.end());
-  return values;
-}
-
 /// A line of `list`, `item list` and `item watch`.
 struct ListLine : Document {
   static void fields(Fields& visit, const api::ScanItem& item, bool with_values) {
-    const std::vector<api::AnyValue> values = all_values(item);
     JSON_FIELD("key", Bytes, always, item.key, "The key, or an item's sort key");
-    JSON_FIELD("values", Array<ShownValue>, if_set, only_if(with_values, values), "With `--values`, and in a watch");
+    JSON_FIELD("values", Array<ShownValue>, if_set, only_if(with_values, item), "With `--values`, and in a watch");
     JSON_FIELD("version", Number, unless_empty, item.version, "The version of an atomic item");
     JSON_FIELD("deleted", Flag, unless_empty, item.deleted, "In a watch: the item was deleted or has expired");
-    Expiry::fields(visit, item.ttl, values);
+    Expiry::fields(visit, item.ttl, ttls_of(item));
   }
 };
 
