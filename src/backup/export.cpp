@@ -123,6 +123,8 @@ class Export {
         buckets_(state.header.buckets),
         item_scans_(state.header.items ? bucket_count() : 0),
         written_(state.checkpoint) {
+    if (item_scans_ == 0) items_ = 0;
+    if (written_.bucket < item_scans_) items_ = written_.keys;
     if (state.offset.bytes == 0) file_.write_marker(line_of(state.header));
     if (file_.encrypts()) resumed_after_ = written_.cursor;
   }
@@ -135,6 +137,9 @@ class Export {
   }
 
   std::uint64_t keys() const { return written_.keys; }
+  std::string count_in_words() const {
+    return items_ ? count_keys_and_items(keys(), *items_) : fmt::format("{} keys and items", keys());
+  }
 
  private:
   std::size_t bucket_count() const { return buckets_ ? buckets_->size() : 1; }
@@ -281,6 +286,7 @@ class Export {
       return {};
     }
     ++written_.keys;
+    if (!collection.empty()) items_ = written_.keys;
     return {};
   }
 
@@ -308,7 +314,8 @@ class Export {
   }
 
   Outcome<> flush() {
-    if (isatty(file_.file().descriptor()) != 1) environment_.observer.progress(share_, written_.keys, bytes_, 0);
+    const std::uint64_t items = items_.value_or(0);
+    if (isatty(file_.file().descriptor()) != 1) environment_.observer.progress(share_, keys() - items, bytes_, items);
     return file_.flush();
   }
 
@@ -317,7 +324,8 @@ class Export {
   Buckets buckets_;
   std::size_t item_scans_;
   ExportCheckpoint written_;
-  Bytes resumed_after_;  ///< a position_of() in the current scan, or empty
+  std::optional<std::uint64_t> items_;  ///< among keys(); unknown if the export was resumed after its last item
+  Bytes resumed_after_;                 ///< a position_of() in the current scan, or empty
   std::uint64_t bytes_{};
   std::uint64_t checkpointed_{};
   std::optional<double> share_;
@@ -331,7 +339,8 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
   auto state = starting_state(options, ring->cluster_id);
   if (!state) return std::unexpected(state.error());
   if (state->trailer) {
-    environment.observer.note(fmt::format("{} is already complete: {} keys", options.file, state->trailer->keys));
+    environment.observer.note(fmt::format("{} is already complete: {} keys{}", options.file, state->trailer->keys,
+                                          state->header.items ? " and items" : ""));
     return {};
   }
   if (!state->header.buckets)
@@ -342,7 +351,7 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
   if (!file) return std::unexpected(file.error());
   Export job(environment, *std::move(file), *state);
   auto outcome = job.run();
-  std::string summary = fmt::format("{} keys exported{}", job.keys(), outcome ? "" : ", but not all");
+  std::string summary = fmt::format("{} exported{}", job.count_in_words(), outcome ? "" : ", but not all");
   if (outcome && options.keys.encrypts()) summary += ", " + security::describe_encryption(options.keys.fingerprints());
   if (!outcome && options.file != "-")
     summary += fmt::format(": 'kvcli export --resume {}{}' continues", options.file,

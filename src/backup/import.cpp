@@ -45,8 +45,8 @@ class Import {
     } else if (awaits_trailer_ && !refused_ && !lines_.encrypted()) {
       report_truncated(line_);
     }
-    if (unselected_ > 0)
-      observer_.note(count_keys(unselected_) + " of other buckets left out: --bucket selects among those of the file");
+    if (unselected_.count > 0)
+      observer_.note(unselected_.in_words() + " of other buckets left out: --bucket selects among those of the file");
     if (options_.buckets && read && !stopped())
       for (const std::string& bucket : *options_.buckets)
         if (!audited_.contains(bucket)) observer_.note("the input has no key of bucket " + quote_key(bucket));
@@ -57,6 +57,13 @@ class Import {
   }
 
  private:
+  /// Identifies a record of the input in the counts and messages.
+  struct Source {
+    std::size_t line{};
+    std::string key;
+    bool is_item{};
+  };
+
   bool stopped() const { return outage_ || observer_.cancelled(); }
 
   Outcome<> read_lines() {
@@ -71,7 +78,7 @@ class Import {
       const os::LineReader& input = lines_.input();
       std::optional<double> share;
       if (input.bytes() > 0) share = static_cast<double>(input.bytes_read()) / static_cast<double>(input.bytes());
-      observer_.progress(share, keys_, input.bytes_read(), 0);
+      observer_.progress(share, keys_ - items_, input.bytes_read(), items_);
     }
     return {};
   }
@@ -115,28 +122,30 @@ class Import {
 
   void take(const ExportHeader&) {
     if (std::exchange(awaits_trailer_, true)) report_truncated(line_ - 1);
-    keys_ = 0;
+    keys_ = items_ = 0;
   }
 
   void take(ExportedKey& item) {
+    Source source{line_, item.key, !item.collection.empty()};
     ++keys_;
+    items_ += source.is_item ? 1 : 0;
     abandon_large();
     takes_pieces_ = !item.large.empty();
     has_context_ |= item.has_context;
     for (const std::uint64_t ttl : item.ttls_ms) item.expires_ms.push_back(ttl == 0 ? 0 : environment_.now_ms() + ttl);
     if (!selects(options_.buckets, item.bucket)) {
-      ++unselected_;
+      unselected_.add(line_, source.is_item);
       return;
     }
     // An older release lacks the method, and any other failure shows again in the writes.
     if (audited_.insert(item.bucket).second) (void)api::Buckets(environment_.client).audit("import", item.bucket);
     if (item.atomic_version == 0 && !drop_expired(environment_, item)) {
-      record(line_, item.key, Imported::expired);
+      record(source, Imported::expired);
     } else if (item.large.empty()) {
-      submit(item);
+      submit(item, source);
     } else {
       writer_.finish();  // an earlier line may have the same key
-      large_line_ = line_;
+      large_source_ = std::move(source);
       large_.emplace(environment_, options_.existing, std::move(item));
     }
   }
@@ -149,7 +158,7 @@ class Import {
     if (!large_) return;
     large_->write(*piece.bytes);
     if (!large_->done()) return;
-    record(large_line_, large_->key(), large_->result());
+    record(large_source_, large_->result());
     large_.reset();
   }
 
@@ -158,18 +167,18 @@ class Import {
   void take(const ExportTrailer& trailer) {
     awaits_trailer_ = false;
     if (trailer.keys != keys_)
-      observer_.note(
-          fmt::format("line {}: the export had {}, and this file has {}", line_, count_keys(trailer.keys), keys_));
+      observer_.note(fmt::format("line {}: the export had {}{}, and this file has {}", line_, count_keys(trailer.keys),
+                                 items_ > 0 ? " and items" : "", keys_));
   }
 
-  void submit(ExportedKey& item) {
+  void submit(ExportedKey& item, const Source& source) {
     const std::string id = stored_name({item.bucket, item.key, item.collection});
     while (!claim(id)) writer_.finish();
     std::size_t bytes = id.size();
     for (const std::string& value : item.values) bytes += value.size();
     writer_.run(id, bytes, [&](const Completion& done) {
-      auto on_imported = [this, id, done, line = line_, key = item.key](const api::Result<Imported>& result) {
-        record(line, key, result);
+      auto on_imported = [this, id, done, source](const api::Result<Imported>& result) {
+        record(source, result);
         release(id);
         done({});
       };
@@ -189,26 +198,27 @@ class Import {
   }
 
   void abandon_large() {
-    if (large_) record(large_line_, large_->key(), api::Error{.message = "pieces of its value are missing"});
+    if (large_) record(large_source_, api::Error{.message = "pieces of its value are missing"});
     large_.reset();
   }
 
-  void record(std::size_t line, std::string_view key, const api::Result<Imported>& result) {
+  void record(const Source& source, const api::Result<Imported>& result) {
     const std::lock_guard lock(mutex_);
     if (result) {
-      if (*result == Imported::incomplete) counts_.incomplete.add(line);
+      if (*result == Imported::incomplete) counts_.incomplete.add(source.line, source.is_item);
       (*result == Imported::written     ? counts_.written
        : *result == Imported::unchanged ? counts_.unchanged
        : *result == Imported::expired   ? counts_.expired
                                         : counts_.skipped)
-          .add(line);
+          .add(source.line, source.is_item);
       return;
     }
     api::Error error = result.error();
     if (is_transient(error)) outage_ = true;  // the client has retried it for outage_timeout
-    error.message = fmt::format("{} {}, key {}: {}", records_.unit(), line, quote_key(key), error.message);
+    error.message = fmt::format("{} {}, {} {}: {}", records_.unit(), source.line, source.is_item ? "item" : "key",
+                                quote_key(source.key), error.message);
     failures_.push_back(cluster_error(std::move(error)).error());
-    counts_.failed.add(line);
+    counts_.failed.add(source.line, source.is_item);
   }
 
   void report_failures() {
@@ -225,7 +235,7 @@ class Import {
   void report_nothing_imported() {
     if (counts_.written.count + counts_.unchanged.count + counts_.skipped.count + reported_ > 0) return;
     const std::string why = counts_.expired.count > 0 ? "all keys have expired"
-                            : unselected_ > 0         ? "no key is in the selected buckets"
+                            : unselected_.count > 0   ? "no key is in the selected buckets"
                             : options_.from_line > line_ + 1
                                 ? fmt::format("the input ends at {} {}", records_.unit(), line_)
                             : !recognised_ && options_.from_line <= 1 ? "the text is empty"
@@ -253,13 +263,14 @@ class Import {
   bool takes_pieces_{};  ///< the last key has large values, or was not read
   bool awaits_trailer_{};
   bool met_item_{};
-  bool refused_{};        ///< the cluster cannot hold that item
-  std::uint64_t keys_{};  ///< since the last header
-  std::uint64_t unselected_{};
+  bool refused_{};         ///< the cluster cannot hold that item
+  std::uint64_t keys_{};   ///< since the last header
+  std::uint64_t items_{};  ///< among `keys_`
+  ImportCounts::Lines unselected_;
   std::unordered_set<std::string> audited_;  ///< buckets
   std::size_t reported_{};
   std::optional<LargeImport> large_;
-  std::size_t large_line_{};
+  Source large_source_;
   std::atomic<bool> outage_{};
 
   std::mutex mutex_;  ///< guards the next three

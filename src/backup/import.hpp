@@ -22,8 +22,14 @@ struct ImportOptions {
 struct ImportCounts {
   struct Lines {
     std::uint64_t count{};
-    std::size_t first{};  ///< line number
-    void add(std::size_t line) { first = count++ == 0 ? line : std::min(first, line); }
+    std::size_t first{};    ///< line number
+    std::uint64_t items{};  ///< the part of `count` that belongs to collections
+
+    void add(std::size_t line, bool is_item) {
+      first = count++ == 0 ? line : std::min(first, line);
+      items += is_item ? 1 : 0;
+    }
+    std::string in_words() const { return count_keys_and_items(count, items); }
   };
   Lines written;
   Lines unchanged;

@@ -29,7 +29,6 @@ class LargeImport {
   void write(std::string_view piece);
   bool done() const { return !result_ || index_ == item_.large.size(); }
   const api::Result<Imported>& result() const { return result_; }
-  const std::string& key() const { return item_.key; }
 
  private:
   void start_value();

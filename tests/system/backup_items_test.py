@@ -92,12 +92,15 @@ class Items(secured.SecuredTest):
     def test_import(self) -> None:
         saved = self.content(self.old)
         self.assertRegex(" ".join(saved), r"'chat', '1', '<p>', 'text/html', \d{13}")
-        self.cli(self.old, "export", "saved")
+        self.assertIn("1 key and 3 items exported", self.cli(self.old, "export", "saved").stderr)
+        self.assertIn("1 key and 2 items of other buckets", self.cli(self.old, "import", "saved", "-b", "b").stderr)
         self.assertEqual(self.counts(self.new, "import", "saved", "-b", "b"), {"written": 1})
         self.assertEqual(self.content(self.new), self.content(self.old, "-b", "unused", "-b", "b"))
         call(self.new, "item.put", "chat", "2", "changed")
         self.assertEqual(self.counts(self.new, "import", "saved"), {"written": 2, "unchanged": 1, "skipped": 1})
-        self.cli(self.new, "import", "saved", "--existing", "replace")
+        self.assertRegex(self.cli(self.new, "import", "saved").stderr,
+                         "1 key and 2 items were there already with the same values\n1 item was there already")
+        self.assertRegex(self.cli(self.new, "import", "saved", "--existing", "replace").stderr, r"\d items? written")
         self.assertEqual(self.content(self.new), saved)
 
     def test_an_export_resumes_within_a_collection(self) -> None:
@@ -106,10 +109,16 @@ class Items(secured.SecuredTest):
         for file, key in (self.root / "open", ()), (self.root / "secret", ENCRYPT):
             self.cli(self.old, "export", file, *key)
             file.write_bytes(file.read_bytes()[:-100_000])
-            self.cli(self.old, "export", file, "--resume", *key)
+            self.assertIn("1 key and 2003 items exported", self.cli(self.old, "export", file, "--resume", *key).stderr)
+            self.assertIn("complete: 2004 keys and items", self.cli(self.old, "export", file, "--resume", *key).stderr)
             text = self.run_kvcli("backup", "decrypt", file, *DECRYPT).stdout if key else file.read_text()
             lines = [line for line in text.splitlines() if '"key":' in line]
             self.assertEqual((len(lines), len(set(lines))), (2004, 2004))
+
+    def test_an_export_that_resumes_after_its_items_does_not_call_them_keys(self) -> None:
+        header_and_items = self.cli(self.old, "export").stdout.splitlines(keepends=True)[:4]
+        (self.root / "cut").write_text("".join(header_and_items) + '{"reached":{"keys":3,"bucket":1,"cursor":""}}\n')
+        self.assertIn("4 keys and items exported", self.cli(self.old, "export", "cut", "--resume").stderr)
 
     def test_a_cluster_that_cannot_hold_collections_takes_nothing_but_other_buckets(self) -> None:
         odd = self.start("odd", 6)

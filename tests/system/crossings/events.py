@@ -115,7 +115,7 @@ def export(column):
     old, file = populated(column), column.root / "export"
     done = old.kvcli("export", file, node=old.leave_one_behind())
     saved = old.truth.copy()
-    expect_count(column, done, "keys? exported", len(saved.keys))
+    expect_count(column, done, keys_and_items("exported"), len(saved.keys))
     old.verify()
     for node in old.members:
         node.kill()
@@ -124,7 +124,7 @@ def export(column):
     for name, values in saved.keys.items():
         new.truth.write_back(name, values)
     AtomicItems.jobs(new).set_defaults(items="atomic")
-    expect_count(column, new.kvcli("import", file), "keys? written", len(saved.keys))
+    expect_count(column, new.kvcli("import", file), keys_and_items("written"), len(saved.keys))
     return new
 
 
@@ -138,10 +138,10 @@ def import_(column):
     returning = [name for name in saved.keys if name not in truth.keys]
     for name in returning:
         truth.write_back(name, saved.keys[name])
-    expect_count(column, cluster.kvcli("import", file, node=behind), "keys? written", len(returning))
+    expect_count(column, cluster.kvcli("import", file, node=behind), keys_and_items("written"), len(returning))
     cluster.verify()
     done = cluster.kvcli("import", file, "--existing", "replace", node=behind)
-    expect_count(column, done, "keys? written", *overwrite_with(truth, saved))
+    expect_count(column, done, keys_and_items("written"), *overwrite_with(truth, saved))
     return cluster
 
 

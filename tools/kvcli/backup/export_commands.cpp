@@ -15,22 +15,22 @@ namespace starling::cli {
 namespace {
 
 void summarise_import(const backup::ImportCounts& counts, backup::Existing existing, backup::Observer& out) {
-  const auto existed = [](std::uint64_t count) {
-    return fmt::format("{} {} there already", backup::count_keys(count), count == 1 ? "was" : "were");
+  const auto existed = [](const backup::ImportCounts::Lines& lines) {
+    return fmt::format("{} {} there already", lines.in_words(), lines.count == 1 ? "was" : "were");
   };
-  out.note(backup::count_keys(counts.written.count) + " written");
-  if (counts.unchanged.count > 0) out.note(existed(counts.unchanged.count) + " with the same values");
+  out.note(counts.written.in_words() + " written");
+  if (counts.unchanged.count > 0) out.note(existed(counts.unchanged) + " with the same values");
   if (counts.skipped.count > 0)
     out.note(
         fmt::format("{} with other values and not changed, the first in {} {}. --existing replace overwrites them, "
                     "--existing merge adds siblings to plain keys",
-                    existed(counts.skipped.count), counts.unit, counts.skipped.first));
+                    existed(counts.skipped), counts.unit, counts.skipped.first));
   if (counts.incomplete.count > 0)
     out.note(fmt::format(
         "{} of these {} only some of the siblings, the first in {} {}: --existing merge adds the others",
         counts.incomplete.count, counts.incomplete.count == 1 ? "has" : "have", counts.unit, counts.incomplete.first));
-  if (counts.expired.count > 0) out.note(backup::count_keys(counts.expired.count) + " had expired");
-  if (counts.failed.count > 0) out.note(backup::count_keys(counts.failed.count) + " failed");
+  if (counts.expired.count > 0) out.note(counts.expired.in_words() + " had expired");
+  if (counts.failed.count > 0) out.note(counts.failed.in_words() + " failed");
   if (counts.unchanged.count > 0 && existing != backup::Existing::replace)
     out.note("values that were there keep their TTLs: --existing replace gives them those of the input");
 }

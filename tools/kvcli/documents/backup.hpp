@@ -23,7 +23,7 @@ struct Restore : Document {
   }
 };
 
-/// The output of `import`. Each field is a number of keys.
+/// The output of `import`. Each field is a number of keys and items.
 struct Import : Document {
   static void fields(Fields& visit, const backup::ImportCounts& counts) {
     JSON_FIELD("written", Number, always, counts.written.count, "Written");
