@@ -10,6 +10,7 @@
 #include "health/judge/agreement.hpp"
 #include "health/judge/can_stop.hpp"
 #include "health/judge/settings.hpp"
+#include "health/observe/machines.hpp"
 #include "health/report/garbage.hpp"
 #include "health/report/levels_problem.hpp"
 #include "health/report/loss_problems.hpp"
@@ -68,7 +69,8 @@ void add_administration(const Cluster& cluster, WallTime wall, Instant now, port
 
 void add_replica_problems(const Cluster& cluster, Instant now, std::vector<port::Problem>& problems) {
   const auto name = [&](NodeId node) { return full_name_of(cluster.membership, node); };
-  append(problems, health::repair_problems(collect_repair_status(cluster, now)));
+  const auto advice = [&](NodeId node) { return health::start_advice(cluster.roster, std::set{node}); };
+  append(problems, health::repair_problems(collect_repair_status(cluster, now), advice));
   for (const auto& [node, latency] : cluster.slow_disks.members())
     problems.push_back(health::slow_disk_problem(name(node), latency));
   append(problems, cluster.clock.problems(cluster.view(now), name));

@@ -314,6 +314,20 @@ TEST_CASE("advice and reports fit the nodes of one kvnode, from their join to th
   CHECK_FALSE(scene.status().contains("has lagged"));
 }
 
+TEST_CASE("the advice on overdue repair knows whether a launcher restarts the node") {
+  node::Config config = Scene::small_node();
+  config.repair.interval = 5s;
+  Placed scene({.hosts = 2, .machines = 2, .node = config});
+  for (const char* name : {"new", "new.2"}) scene.start_one_of(2, name);
+  scene.settle();
+  scene.world.retire(3);
+  scene.world.run_for(30s);
+  CHECK(scene.status().contains("restarts its nodes; anti-entropy resumes"));
+  scene.world.retire(2);
+  scene.world.run_for(30s);
+  CHECK(scene.status().contains("start kvnode there again; anti-entropy resumes"));
+}
+
 TEST_CASE("the advice on a held join names the whole machine") {
   Placed scene({.hosts = 12, .machines = 2, .node = Scene::small_node()});
   for (const char* name : {"new", "new.2"}) scene.start_one_of(2, name);

@@ -40,31 +40,32 @@ std::uint64_t tombstones_for(NodeId peer, const RepairStatusReply& status) {
   return tombstones;
 }
 
-port::Problem problem_of(const Overdue& overdue, const RepairStatusReply::Peer& peer, const RepairStatusReply& status) {
+port::Problem problem_of(const Overdue& overdue, const RepairStatusReply::Peer& peer, const RepairStatusReply& status,
+                         const StartAdvice& advice) {
   const std::string since = overdue.never
                                 ? fmt::format("not verified since this node started {} ago", in_words(overdue.oldest))
                                 : fmt::format("last verified {} ago", in_words(overdue.oldest));
   const std::string what = fmt::format("{} of {} partitions {}, because node '{}' ", overdue.partitions,
                                        status.partitions.size(), since, peer.name);
-  if (!peer.reachable) return {what + "is down", "start it again; anti-entropy resumes when it is back"};
+  if (!peer.reachable) return {what + "is down", advice(peer.node) + "; anti-entropy resumes when the node is back"};
   return {what + "keeps differing or does not answer",
           "see 'kvcli repair status --partitions', and the log of that node; 'kvcli repair now' tries again at once"};
 }
 
 }  // namespace
 
-std::vector<port::Problem> repair_problems(const RepairStatusReply& status) {
+std::vector<port::Problem> repair_problems(const RepairStatusReply& status, const StartAdvice& advice) {
   std::vector<port::Problem> problems;
   for (const auto& peer : status.peers) {
     const Overdue overdue = overdue_at(peer.node, status);
-    if (overdue.partitions > 0) problems.push_back(problem_of(overdue, peer, status));
+    if (overdue.partitions > 0) problems.push_back(problem_of(overdue, peer, status, advice));
     const std::uint64_t tombstones = peer.reachable ? 0 : tombstones_for(peer.node, status);
     if (tombstones > 0)
       problems.push_back({fmt::format("{} deleted keys keep their tombstones, because node '{}' is down and has not "
                                       "seen that they were deleted",
                                       tombstones, peer.name),
-                          "start it again; the tombstones are removed once it has seen them. "
-                          "If it stays down, run 'kvcli reclaim'"});
+                          advice(peer.node) + "; the tombstones are removed once the node has seen them. "
+                                              "If it stays down, run 'kvcli reclaim'"});
   }
   return problems;
 }
