@@ -234,6 +234,30 @@ TEST_CASE("the nodes of a machine join in one change, although they start second
   CHECK(scene.partners() == 3);
 }
 
+TEST_CASE("a higher node.count adds a node only if its machine has the memory for a second copy") {
+  Placed scene({.hosts = 3, .machines = 3, .node = Scene::small_node()});
+  Host& added = scene.world.add_host({scene.world.host(0).peer()});
+  scene.watch(added);
+  added.label("", "m0");
+  added.config().node_count = 2;
+  added.start();
+  // The machine's two nodes pool 100,000 index entries, and the new node has half of the free ones.
+  const auto run_with = [&](std::uint64_t keys) {
+    for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).set_usage({.keys = keys});
+    added.set_usage({.index_capacity = (100'000 - keys) / 2});
+    scene.world.run_for(20s);
+  };
+
+  run_with(45'000);
+  CHECK(scene.load(3) == 0);
+  CHECK(scene.status().contains("lacks the memory to take about 22500 keys"));
+  CHECK(scene.asked(0, Kind::join, {3}).contains("memory"));
+
+  run_with(44'000);
+  CHECK(scene.load(3) == 8);
+  CHECK_FALSE(scene.status().contains("lacks the memory"));
+}
+
 TEST_CASE("commands and the status know machines by name") {
   Placed scene({.hosts = 8, .machines = 4, .node = Scene::small_node()});
   CHECK(scene.why_not_stop({"m1"}) == "");
