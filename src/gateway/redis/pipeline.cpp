@@ -42,6 +42,15 @@ Error error_of_read(Error error, bool program_writes) {
   return error;
 }
 
+/// Returns the error of a write whose program has failed. A full disk refuses all writes of a program for the sake of
+/// one, although it takes a delete alone.
+Error error_of_write(Error error, std::size_t program_writes) {
+  if (error.code == ErrorCode::disk_full && program_writes > 1)
+    error.message = "this write was refused together with others to its key, so send it alone if it needs no space: " +
+                    error.message;
+  return error;
+}
+
 /// Takes so many items from `encoded` and returns their encoding, or nothing if it has fewer.
 BytesView take_items(ByteReader& encoded, std::size_t count) {
   const BytesView start = encoded.rest();
@@ -151,17 +160,16 @@ void Pipeline::send(Slot& first, Followers followers) {
   const auto if_version = first.transaction.if_version();
   units_.clear();
   std::size_t bytes = 0;
-  bool writes = false;
   for (Slot* slot = &first; slot != nullptr; slot = slot->next_on_key) {
     if (slot != &first && (!may_follow(*slot, followers) || if_version || bytes >= program_bytes_max)) break;
     const Transaction::Part& part = slot->transaction.parts()[slot->started++];
     ++slot->running;
     slot->possible_writes += part.writes;
-    writes |= part.writes;
+    request.writes += part.writes;
     bytes += units_.emplace_back(part.unit).size();
   }
   request.count = units_.size();
-  request.writes = writes;
+  const bool writes = request.writes > 0;
   Operation operation;
   operation.method = &method_for(writes);
   op::Atomic& program = operation.action.emplace<op::Atomic>(first.transaction.parts()[request.part].key);
@@ -258,12 +266,12 @@ void Pipeline::on_failure(const Request& request, const Error& error) {
     --slot->running;
     if (writes && !in_doubt) --slot->possible_writes;
     // A transaction runs again if it has failed only for the company that it was in.
-    const bool is_innocent = (error.code == ErrorCode::disk_full && request.writes && !writes) ||
+    const bool is_innocent = (error.code == ErrorCode::disk_full && request.writes > 0 && !writes) ||
                              (is_own_fault(error) && slot != request.first);
     if (is_innocent)
       slots_.retry(*slot);
     else
-      fail_slot(*slot, writes ? error : error_of_read(error, request.writes));
+      fail_slot(*slot, writes ? error_of_write(error, request.writes) : error_of_read(error, request.writes > 0));
   }
 }
 

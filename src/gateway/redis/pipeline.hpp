@@ -54,7 +54,7 @@ class Pipeline {
     Slot* first{};
     std::size_t part{};
     std::size_t count{};
-    bool writes{};
+    std::size_t writes{};  ///< how many of these parts write
 
     port::EarlierRead earlier() const { return count == 1 ? first->earlier : port::EarlierRead(); }
   };

@@ -149,6 +149,17 @@ TEST_CASE_FIXTURE(Pipelines, "a read that fails with a write does not report the
   CHECK(ordered("GET k\nGET k") == "-TIMED_OUT injected -TIMED_OUT injected");
 }
 
+TEST_CASE_FIXTURE(Pipelines, "a delete that a full disk refuses with another write is told to go alone") {
+  for (FakeClient* client : {&ordered, &per_key}) {
+    fail_writes_of("k", ErrorCode::disk_full);
+    CHECK((*client)("DEL k\nSET k v\nPING") == fmt::format("{0} {0} +PONG",
+                                                           "-DISK_FULL this write was refused together with others to "
+                                                           "its key, so send it alone if it needs no space: injected"));
+    fail_writes_of("k", ErrorCode::unavailable);
+    CHECK((*client)("DEL k\nSET k v\nPING") == "-UNAVAILABLE injected -UNAVAILABLE injected +PONG");
+  }
+}
+
 TEST_CASE_FIXTURE(Pipelines, "status suggests per_key for deep pipelines, and reports refusals") {
   const auto warnings = [&] {
     wire::Usage usage;
