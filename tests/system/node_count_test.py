@@ -39,7 +39,7 @@ def pid_of(machine: Node, name: str) -> int:
 
 
 class NodeCount(harness.SystemTest):
-    def machine(self, name: str, count: int, **settings: object) -> Node:
+    def machine(self, name: str, count: int | str, **settings: object) -> Node:
         port = free_block()
         listeners = {f"listen__{key}": f"127.0.0.1:{port + offset}"
                      for key, offset in {"client": 0, "peer": 1, "http": HTTP, "redis": REDIS}.items()}
@@ -164,6 +164,13 @@ class NodeCount(harness.SystemTest):
         harness.elapse(0.5, "the second node must not begin to listen")
         self.assertEqual(answering(a), {"a"})
         self.assertIn("stays a single-node cluster", fetch(a, "/v1/cluster/status")[1])
+
+    def test_auto_runs_one_node_without_a_launcher_on_one_processor(self) -> None:
+        a = self.machine("a", "auto")
+        a.wrapper = ["taskset", "--cpu-list", str(min(os.sched_getaffinity(0)))]
+        a.start("ready:")
+        self.assertNotIn("runs as process", a.log_text())
+        self.assertEqual(fetch(a, "/metrics")[0], 200)
 
     def test_a_node_that_cannot_start_ends_all(self) -> None:
         a = self.machine("a", 2)

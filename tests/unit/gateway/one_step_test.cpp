@@ -1,5 +1,8 @@
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <set>
+
 #include "gateway/operation/names.hpp"
 #include "samples.hpp"
 
@@ -50,17 +53,21 @@ TEST_CASE("a single step asks, charges and answers as a task does") {
   RecordingStore task;
   task.gateway.ignores_one_step = true;
   std::string token = "stl_write_all";
-  SUBCASE("served") {}
+  bool must_reach_core = false;
+  SUBCASE("served") { must_reach_core = true; }
   SUBCASE("denied") { token = "stl_reader"; }
   SUBCASE("failed") { single.failure = task.failure = Error{ErrorCode::in_doubt, "injected"}; }
   SUBCASE("without memory") { single.gateway.budget = task.gateway.budget = {.limit = 3, .guaranteed = 3}; }
+  std::set<const Method*> reached_core;
   for (const Sample& sample : one_step_samples(single)) {
     CAPTURE(sample.bytes);
     const Bytes bytes = with_token(sample.via, sample.bytes, token);
     CHECK(single.exchange(sample.via, bytes) == task.exchange(sample.via, bytes));
+    if (!single.log.empty()) reached_core.insert(sample.method);
     CHECK(std::exchange(single.log, {}) == std::exchange(task.log, {}));
     CHECK(single.gateway.budget.used + single.gateway.budget.reads == 0);
   }
+  if (must_reach_core) CHECK(std::ssize(reached_core) == std::ranges::count_if(protocol::methods, &Method::one_step));
 }
 
 TEST_CASE("a request that arrives whole is answered like one that is scanned in pieces") {
