@@ -239,18 +239,18 @@ TEST_CASE("a higher node.count adds a node only if its machine has the memory fo
   Host& added = scene.world.add_host({scene.world.host(0).peer()});
   scene.watch(added);
   added.label("", "m0");
-  added.config().node_count = 2;
+  added.config().node_count = 3;  // while the join waits for the third node, this node reports its usage
   added.start();
-  // The machine's two nodes pool 100,000 index entries, and the new node has half of the free ones.
+  // The machine's nodes pool 100,000 index entries, and the new node has a third of the free ones.
   const auto run_with = [&](std::uint64_t keys) {
     for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).set_usage({.keys = keys});
-    added.set_usage({.index_capacity = (100'000 - keys) / 2});
+    added.set_usage({.index_capacity = (100'000 - keys) / 3});
     scene.world.run_for(20s);
   };
 
   run_with(45'000);
   CHECK(scene.load(3) == 0);
-  CHECK(scene.status().contains("lacks the memory to take about 22500 keys"));
+  CHECK(scene.status().contains("lacks the memory to take about 15000 keys"));
   CHECK(scene.asked(0, Kind::join, {3}).contains("memory"));
 
   run_with(44'000);
