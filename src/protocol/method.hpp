@@ -47,8 +47,8 @@ struct Route {
   List<std::string_view, 3> verbs;
   std::string_view path;  ///< a final "{...}" matches the rest, and is Method::path_parameter()
   Format format{};
-  const Option* extra{};  ///< is in this route's query under its own name, although it has no Option::http
-  bool smaller_store{};   ///< subject to http.smaller_stores; a put replaces the key's values
+  const Option* extra{};      ///< is in this route's query under its own name, although it has no Option::http
+  bool smaller_store{};       ///< subject to http.smaller_stores; a put replaces the key's values
   std::string_view result{};  ///< in /v2: the document of its answer, or of each item of a batch
 
   /// Returns whether it answers with the documents of gateway/http/json/entries.hpp.

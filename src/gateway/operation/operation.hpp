@@ -268,9 +268,9 @@ struct UploadList {
 /// A precondition failed, and nothing was written.
 struct Conflict {
   Error error;
-  std::optional<std::uint64_t> offset{};  ///< of an upload: where it has to resume
+  std::optional<std::uint64_t> offset{};    ///< of an upload: where it has to resume
   std::optional<port::GetReply> current{};  ///< of a condition on a key: the state that has failed it
-  bool key_reused{};                      ///< the idempotency key belongs to another write
+  bool key_reused{};                        ///< the idempotency key belongs to another write
 };
 
 template <class... Replies>

@@ -10,6 +10,7 @@ namespace starling::gateway::http {
 Response Codec::encode_failure(const port::Failure& failure) { return error_response(failure.error, failure.acked); }
 
 Response Codec::encode_conflict(const Call& call, const Conflict& conflict) const {
+  if (conflict.key_reused) return error_response(422, conflict.error);
   if (is_v2() && conflict.current) return condition_response(conflict.error.message, call, *conflict.current);
   if (!conflict.offset) return error_response(412, conflict.error);
   return error_response(409, conflict.error).with("Starling-Offset", std::to_string(*conflict.offset));

@@ -16,11 +16,11 @@ struct BatchItem {
   std::string place;            ///< "line 7": for messages
   std::optional<Bytes> bucket;  ///< none: that of the whole batch
   Bytes key;
-  std::vector<Bytes> values;              ///< several are siblings
-  std::vector<Bytes> content_types;       ///< one for each value
-  std::optional<Bytes> context;           ///< what the writer has seen
-  std::vector<std::uint64_t> ttls_ms;     ///< one for each value, 0 for never; empty: the batch's
-  std::vector<std::uint64_t> expires_ms;  ///< likewise, the deadlines of an export
+  std::vector<Bytes> values;                         ///< several are siblings
+  std::vector<Bytes> content_types;                  ///< one for each value
+  std::optional<Bytes> context;                      ///< what the writer has seen
+  std::vector<std::uint64_t> ttls_ms;                ///< one for each value, 0 for never; empty: the batch's
+  std::vector<std::uint64_t> expires_ms;             ///< likewise, the deadlines of an export
   std::map<std::size_t, std::uint64_t> own_ttls_ms;  ///< of values that have their own, by index
   bool has_large_value{};                            ///< a value names a path in place of its bytes
 };
