@@ -111,6 +111,7 @@ class Example:
             self.members[0].freeze()
             frozen.callback(self.members[0].thaw)
             self.assert_succeeds(f"http://127.0.0.1:{next(harness.PORTS)}", *map(url, self.members))
+        harness.wait_until(lambda: ask(self.members[0], "GET", self.orders).status == 200, "the node has reconnected")
         self.assert_stored(b"1", b"tea")  # at the thawed node, which has found the first attempt in its socket
 
     def test_a_write_whose_answers_are_lost_applies_once(self):
@@ -204,7 +205,7 @@ class Java(CompiledExample, secured.SecuredTest):
 @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
 class JavaScript(Example, unittest.TestCase):
     command = ["node", "--no-warnings", EXAMPLES / "failover.mjs"]
-    orders, wishes = "/v1/atomic/orders?bucket=default", "/v1/kv/wishes?bucket=default"
+    orders, wishes = "/v1/atomic/orders?bucket=", "/v1/kv/wishes?bucket="  # the default bucket
 
 
 if __name__ == "__main__":
