@@ -51,7 +51,7 @@ def graph(title: str, panel: Fields, rules: dict[str, Fields]) -> Json:
     """Returns Grafana's form of one table of dashboard.toml, without its position."""
     description = panel["about"]
     style: Json = {"axisSoftMin": 0, "showPoints": "never"}
-    field: Json = {"unit": panel.get("unit", "none"), "custom": style}
+    field: Json = {"unit": panel.get("unit", "none"), "color": {"mode": "palette-classic"}, "custom": style}
     if "unit" not in panel:
         field["decimals"] = 0
         style |= {"axisSoftMax": 1, "lineInterpolation": "stepAfter"}
