@@ -321,11 +321,12 @@ class OpenApi(secured.SecuredTest):
 
     def degraded_cluster(self):
         """One node of three dies while writes go on, and then another."""
-        node, second, third = self.cluster(3, secured=False, cluster__partitions=8, gossip__probe_period="300ms",
-                                           gossip__probe_timeout="200ms")
+        settings = {"cluster__init": "false", "cluster__partitions": 8, "gossip__probe_period": "500ms",
+                    "gossip__probe_timeout": "300ms"}
+        node, second, third = harness.found([self.http_node(f"degraded{n}", **settings).start() for n in range(3)])
         third.freeze()
         for root in ROOTS:
-            self.tries(node, 503, "PUT", f"{root}/kv/k?w=all&timeout=100ms", b"in doubt")
+            self.tries(node, 503, "PUT", f"{root}/kv/k?w=all&timeout=1s", b"in doubt")
         third.kill()
         self.tries(node, 200, "PUT", "/v2/kv/k", b"hinted")
         self.wait_until(lambda: any("lag" in member

@@ -66,7 +66,7 @@ def object_with(fields: list[results.Field]) -> Json:
 def either(first: str, second: str) -> Json:
     """Returns one object that has the fields of either list.
 
-    With oneOf, generated clients for Java and Go fail to tell the two apart. Generators skip `if`, validators do not.
+    Unlike oneOf, this needs no union type in a generated client. The `if` keeps it exact for validators.
     """
     one, other = object_with(results.LISTS[first]), object_with(results.LISTS[second])
     return {"type": "object", "required": [name for name in one["required"] if name in other["required"]],
