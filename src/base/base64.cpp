@@ -1,5 +1,6 @@
 #include "base/base64.hpp"
 
+#include <array>
 #include <cstdint>
 
 namespace starling {
@@ -7,19 +8,36 @@ namespace {
 
 constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
+/// The position of each byte in the alphabet, or -1.
+constexpr auto alphabet_positions = [] {
+  std::array<std::int8_t, 256> positions{};
+  positions.fill(-1);
+  for (std::int8_t position = 0; const char letter : alphabet) positions[static_cast<std::size_t>(letter)] = position++;
+  return positions;
+}();
+
+/// Encodes three bytes as four letters.
+inline void encode_group(const char* in, char* out) {
+  const auto byte = [&](int at) -> std::uint32_t { return static_cast<std::uint8_t>(in[at]); };
+  const std::uint32_t group = byte(0) << 16 | byte(1) << 8 | byte(2);
+  out[0] = alphabet[group >> 18];
+  out[1] = alphabet[group >> 12 & 63U];
+  out[2] = alphabet[group >> 6 & 63U];
+  out[3] = alphabet[group & 63U];
+}
+
 }  // namespace
 
 std::string to_base64(std::string_view bytes) {
   std::string text((bytes.size() + 2) / 3 * 4, '=');
-  const auto byte = [&](std::size_t at) { return at < bytes.size() ? static_cast<std::uint8_t>(bytes[at]) : 0U; };
   char* out = text.data();
-  for (std::size_t at = 0; at < bytes.size(); at += 3, out += 4) {
-    const std::uint32_t group = byte(at) << 16 | byte(at + 1) << 8 | byte(at + 2);
-    out[0] = alphabet[group >> 18];
-    out[1] = alphabet[group >> 12 & 63U];
-    if (at + 1 < bytes.size()) out[2] = alphabet[group >> 6 & 63U];
-    if (at + 2 < bytes.size()) out[3] = alphabet[group & 63U];
-  }
+  for (; bytes.size() >= 3; bytes.remove_prefix(3), out += 4) encode_group(bytes.data(), out);
+  if (bytes.empty()) return text;
+  std::array<char, 3> last{};
+  bytes.copy(last.data(), last.size());
+  encode_group(last.data(), out);
+  if (bytes.size() == 1) out[2] = '=';
+  out[3] = '=';
   return text;
 }
 
@@ -34,11 +52,12 @@ std::optional<std::string> from_base64(std::string_view text) {
   if (text.size() % 4 != 0) return std::nullopt;
   for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);
   std::string bytes;
+  bytes.reserve(text.size() * 3 / 4);
   std::uint32_t bits = 0;
   int count = 0;
   for (char character : text) {
-    std::size_t value = alphabet.find(character);
-    if (value == std::string_view::npos) return std::nullopt;
+    const std::int8_t value = alphabet_positions[static_cast<std::uint8_t>(character)];
+    if (value < 0) return std::nullopt;
     bits = bits << 6 | static_cast<std::uint32_t>(value);
     count += 6;
     if (count < 8) continue;

@@ -52,7 +52,7 @@ std::unexpected<Refusal> head_too_large(std::size_t limit) {
 
 }  // namespace
 
-std::expected<BytesView, Refusal> Framing::next(BytesView& bytes) {
+[[gnu::flatten]] std::expected<BytesView, Refusal> Framing::next(BytesView& bytes) {
   const std::size_t size = data_left_ > 0 ? data_left_ : std::min(bytes.find('\n'), bytes.size()) + 1;
   const BytesView taken = bytes.substr(0, size);
   bytes.remove_prefix(taken.size());

@@ -72,13 +72,13 @@ void Parser::execute(BytesView bytes) {
   refuse(400, fmt::format("this is no HTTP request: {}", reason == nullptr ? llhttp_errno_name(outcome) : reason));
 }
 
-int Parser::refuse(std::uint16_t status, std::string message) {
+[[gnu::noinline]] int Parser::refuse(std::uint16_t status, std::string message) {
   if (!refusal_) refusal_ = {status, std::move(message)};
   return -1;
 }
 
 /// Takes a header or trailer that Framing has checked.
-void Parser::take_field(BytesView line) {
+[[gnu::flatten]] void Parser::take_field(BytesView line) {
   const std::size_t colon = line.find(':');
   Field field{lower(line.substr(0, colon)), std::string(trimmed(line.substr(colon + 1, line.size() - colon - 3)))};
   if (affects_framing(field.name)) execute(line);

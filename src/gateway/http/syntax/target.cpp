@@ -13,6 +13,7 @@ namespace {
 
 /// Decodes a part of a query, where a plus is a space.
 Result<Bytes> decode_form(std::string_view text) {
+  if (!text.contains('+')) return decode_percent(text);
   std::string spaced(text);
   std::ranges::replace(spaced, '+', ' ');
   return decode_percent(spaced);
