@@ -108,6 +108,14 @@ class Entries(harness.SharedCluster):
         self.assertEqual(done.stdout, "1\n", done.stderr)
 
 
+class Discovery(harness.SystemTest):
+    def test_a_member_without_http_has_no_url(self):
+        first = self.lone_node("first", listen__http=f"127.0.0.1:{next(harness.PORTS)}")
+        self.node("second", listen__http="", cluster__seeds=first.peer).start("ready:")
+        expected = {"first": "http://" + first.settings["listen.http"], "second": None}
+        self.wait_until(lambda: urls(connect(first)) == expected)
+
+
 class SecuredDiscovery(secured.SecuredTest):
     def test_a_reader_learns_a_name_that_the_node_accepts_and_certifies(self):
         node = self.node("one", announce__http="kv.example:8443").start("ready:")
