@@ -24,7 +24,8 @@ enum class RequestMetrics::Kind : std::uint8_t {
   item_query,
   item_count,
   item_watch,
-  other
+  other,
+  idempotency_step,  ///< has no counters of its own
 };
 
 namespace {
@@ -38,6 +39,10 @@ std::string name_of_outcome(std::size_t outcome) {
   return outcome == 0 ? "done" : std::string(name_of(static_cast<ErrorCode>(outcome - 1)));
 }
 
+bool is_idempotency_record(const ring::Key& key) {
+  return key.kind == ring::KeyKind::internal && key.key().starts_with(ring::idempotency_prefix);
+}
+
 }  // namespace
 
 RequestMetrics::RequestMetrics() : kinds_(kind_names.size()), siblings_(sibling_bounds) {}
@@ -45,8 +50,12 @@ RequestMetrics::RequestMetrics() : kinds_(kind_names.size()), siblings_(sibling_
 bool RequestMetrics::is_watch(Kind kind) { return kind == Kind::atomic_watch || kind == Kind::item_watch; }
 
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
-  if (std::holds_alternative<port::GetRequest>(request)) return Kind::get;
-  if (const auto* put = std::get_if<port::PutRequest>(&request)) return put->tombstone ? Kind::remove : Kind::put;
+  if (const auto* get = std::get_if<port::GetRequest>(&request))
+    return is_idempotency_record(get->key) ? Kind::idempotency_step : Kind::get;
+  if (const auto* put = std::get_if<port::PutRequest>(&request)) {
+    if (put->only_repeats || is_idempotency_record(put->key)) return Kind::idempotency_step;
+    return put->tombstone ? Kind::remove : Kind::put;
+  }
   if (const auto* atomic = std::get_if<port::AtomicRequest>(&request)) {
     if (atomic->watched_version) return Kind::atomic_watch;
     return atomic->operation.may_write() ? Kind::atomic_write : Kind::atomic_get;
@@ -59,8 +68,13 @@ RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request)
 }
 
 void RequestMetrics::on_answered(Kind kind, Duration took, const port::ClientReply& reply) {
-  OfKind& asked = kinds_[static_cast<std::size_t>(kind)];
   const auto* failure = std::get_if<port::Failure>(&reply);
+  // Such a step is no request of a client, but its failure usually ends one.
+  if (kind == Kind::idempotency_step) {
+    if (failure == nullptr || failure->error.code == ErrorCode::not_found) return;
+    kind = Kind::put;
+  }
+  OfKind& asked = kinds_[static_cast<std::size_t>(kind)];
   const std::size_t outcome = failure ? static_cast<std::size_t>(failure->error.code) + 1 : 0;
   ensure(outcome < outcomes_max, "more error codes than there are counters");
   ++asked.outcomes[outcome];

@@ -89,3 +89,17 @@ TEST_CASE("the data directory is measured at the start, and again every few seco
   }
   CHECK(taken() == 1500);
 }
+
+TEST_CASE("the steps of an idempotency key count only if they fail") {
+  const ring::Key record = ring::Key::make(ring::reserved_bucket, ring::write_record_prefix).value();
+  const auto read = RequestMetrics::kind_of(port::GetRequest{.key = record});
+  RequestMetrics requests;
+  requests.on_answered(read, 1ms, port::GetReply{});
+  requests.on_answered(RequestMetrics::kind_of(port::PutRequest{.key = record}), 1ms, port::PutReply{});
+  requests.on_answered(read, 1ms, port::Failure{{ErrorCode::unavailable, "no majority"}});
+  std::vector<port::Metric> metrics;
+  requests.append_to(metrics);
+  CHECK(value_of(metrics, "starling_requests_total", {{"kind", "get"}, {"outcome", "done"}}) == 0);
+  CHECK(value_of(metrics, "starling_requests_total", {{"kind", "put"}, {"outcome", "done"}}) == 0);
+  CHECK(value_of(metrics, "starling_requests_total", {{"kind", "put"}, {"outcome", "UNAVAILABLE"}}) == 1);
+}
