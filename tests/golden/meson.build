@@ -8,7 +8,8 @@ test('bindings of the public structs', find_program('bindings_test.py'), suite: 
 
 # Every result as MessagePack, as HTTP's JSON, as the C++ client decodes it and as kvcli prints it.
 test('golden results',
-  executable('golden_results', 'results_test.cpp', dependencies: [gateway, client, nlohmann_json, test_main],
+  executable('golden_results', 'results_test.cpp', 'idempotency_test.cpp',
+    dependencies: [gateway, client, nlohmann_json, test_main],
     cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version())),
   env: {'GOLDEN': meson.current_source_dir()}, suite: ['unit', 'gateway', 'client', 'protocol'])
 test('golden results by their lists, and in kvcli', python, args: files('results_test.py'), depends: kvcli,
