@@ -64,6 +64,23 @@ std::vector<KeyedWrite> cut_off_writes(IdempotencyScene& scene) {
 
 HttpRequest keyed(const HttpRequest& request) { return request.with("Idempotency-Key", "a"); }
 
+constexpr const char* with_uuid = "&request_id=7c9e6679-7425-40de-944b-e07fc1f90ae7";
+
+/// Repeats an overwrite of "k" at a lone replica that has missed both it and a newer write. Returns the final value.
+Bytes value_after_lone_repeat(const HttpRequest& overwrite) {
+  IdempotencyScene scene;
+  scene.world.host(2).kill();
+  scene.world.run_for(10s);
+  REQUIRE(scene.http(0, overwrite).status == 200);
+  REQUIRE(scene.http(0, {"PUT", "/v1/kv/k?replace", "new"}).status == 200);
+  for (HostIndex host = 0; host < 2; ++host) scene.world.host(host).kill();
+  scene.world.host(2).start();
+  scene.world.run_for(30s);
+  scene.http(2, overwrite);
+  scene.restart_all();
+  return scene.value("/v1/kv/k?r=all");
+}
+
 }  // namespace
 
 TEST_CASE("a write that was cut off is completed once, and its answer outlasts newer writes and a restart") {
@@ -168,7 +185,7 @@ TEST_CASE("a range delete runs at most once") {
   }
 }
 
-TEST_CASE("without a majority a repeat is in doubt, and a write with w=one still works") {
+TEST_CASE("without a majority a repeat is in doubt, and a write with w=one and a UUID still works") {
   IdempotencyScene scene;
   scene.http(0, keyed({"PUT", "/v1/kv/k", "v"}));
   for (HostIndex host = 0; host < 3; ++host) scene.world.host(host).kill();
@@ -176,8 +193,17 @@ TEST_CASE("without a majority a repeat is in doubt, and a write with w=one still
   scene.world.run_for(30s);
   CHECK(scene.http(0, keyed({"PUT", "/v1/kv/k", "v"})).body.contains("IN_DOUBT"));
   for (int attempt = 0; attempt < 2; ++attempt)
-    CHECK(scene.http(0, keyed({"PUT", "/v1/kv/weak?w=one", "v"})).status == 200);
+    CHECK(scene.http(0, {"PUT", std::string("/v1/kv/weak?w=one") + with_uuid, "v"}).status == 200);
   CHECK(scene.value("/v1/kv/weak?r=one") == "v");
+}
+
+TEST_CASE("a small quorum does not let an Idempotency-Key write twice") {
+  CHECK(value_after_lone_repeat(keyed({"PUT", "/v1/kv/k?replace&w=one", "old"})) == "new");
+}
+
+// Released programs expect this write to work on a lone replica, which cannot tell it from a first attempt.
+TEST_CASE("a small quorum does not let a UUID without an age write twice" * doctest::should_fail()) {
+  CHECK(value_after_lone_repeat({"PUT", std::string("/v1/kv/k?replace&w=one") + with_uuid, "old"}) == "new");
 }
 
 TEST_CASE("a write with an Idempotency-Key needs only the replicas of its key") {

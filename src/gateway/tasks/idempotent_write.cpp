@@ -69,7 +69,7 @@ IdempotentWrite::IdempotentWrite(Task& task, const IdempotencyKey& key, WriteTer
 
 template <class Request>
 void IdempotentWrite::send(Request request, QuorumLevel Request::*level, const Then<port::ClientReply&&>& then) {
-  const auto fallback = small_level(task_.gateway(), terms_.key, options_);
+  const auto fallback = key_.is_request_id ? small_level(task_.gateway(), terms_.key, options_) : std::nullopt;
   request.*level = level_;
   request.timeout = options_.timeout;
   if (!fallback || level_ == *fallback) return task_.send(Purpose::idempotency_record, std::move(request), then);
@@ -198,7 +198,9 @@ void IdempotentWrite::end(Outcome&& outcome) {
 }
 
 void IdempotentWrite::give_up(Error error) {
-  done_(port::Failure{is_retry_ ? doubted(std::move(error)) : error_before_lookup(key_, std::move(error))});
+    if (!key_.is_request_id && error.code == ErrorCode::unavailable && small_level(task_.gateway(), terms_.key, options_))
+    error.message += "; an Idempotency-Key needs a majority, whatever w is";
+done_(port::Failure{is_retry_ ? doubted(std::move(error)) : error_before_lookup(key_, std::move(error))});
 }
 
 // --- The id and the age ---

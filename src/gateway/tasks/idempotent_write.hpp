@@ -53,7 +53,8 @@ class IdempotentWrite final : public Task::State {
   void give_up(Error error);
 
   port::PutRequest record_write(Bytes value) const;
-  /// Sends a read or write of the record to a majority. If none answers, settles for the level of the client's write.
+  /// Sends a read or write of the record to a majority. If none answers, a write that has only a request id settles
+  /// for its own level, because such writes have always worked without a majority.
   template <class Request>
   void send(Request request, QuorumLevel Request::*level, const Then<port::ClientReply&&>& then);
   std::uint64_t elapsed_ms() const;
