@@ -3,6 +3,7 @@ import { Refused } from "./errors";
 import { inSession, withKey } from "./ids";
 import type { AllOptions, Options } from "./options";
 import { type Call, inlineBytes, type Scope } from "./scope";
+import { backoff, sleep } from "./waiting";
 import { type AtomicEntry, type AtomicWritten, duration, keyOf, pathOf } from "./wire";
 
 /** An absent key has no value, and version 0. Only a key that expires has a `ttl`. */
@@ -10,6 +11,7 @@ export type State<T> = { value: T | undefined; version: number; ttl?: number };
 /** A write that was not applied has the key's present state. */
 export type Outcome<T> = { applied: true; version: number } | ({ applied: false } & State<T>);
 export type Sum<N> = { value: N; version: number; ttl?: number };
+export type Change<T> = (value: T | undefined) => T | Promise<T>;
 type Write<Names extends keyof AllOptions> = Options<Names | "idempotencyKey">;
 
 /** Returns the parts of a request that make it depend on a version. */
@@ -30,6 +32,21 @@ export class AtomicKeys<T> {
     const query = { ttl: duration(call.ttl), keep_ttl: call.keepTtl };
     const body = this.scope.encode(value);
     return this.#outcomeOf(key, await this.#write(call, key, { method: "PUT", query, body }));
+  }
+
+  /** Stores and returns `change(value)`. Starts over if another writer gets in first. Keeps the TTL without `ttl`. */
+  async update(key: string, change: Change<T>, options: Options<"ttl"> = {}): Promise<T> {
+    const call = this.scope.call(options, "ttl");
+    const query = call.ttl ? { ttl: duration(call.ttl) } : { keep_ttl: true };
+    return this.scope.inTurn("update", key, call, async () => {
+      for (let conflicts = 0; ; conflicts++) {
+        const old = this.#stateOf(key, await this.scope.send(call, { path: pathOf("atomic", key) }));
+        const value = await change(old.value);
+        const request = { method: "PUT", query, body: this.scope.encode(value), ...ifVersion(old.version) };
+        if ((await this.#write<AtomicWritten>(call, key, request)).applied) return value;
+        await sleep(backoff(conflicts), call.signal);
+      }
+    });
   }
 
   /** Deletes the key. That is not applied if the key is absent. */

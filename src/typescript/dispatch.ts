@@ -143,8 +143,8 @@ export class Dispatch<Reply> {
       if (!this.#doubt || error.acked.length > 0) this.#doubt = error;
     }
     if (this.limit.signal?.aborted) return;
-    if (error.code === "OVERLOADED") this.cluster.throttle.onOverloaded(sentAt);
-    else if (hasCode(error, [...OUTAGE, ...LOCAL])) node.avoidedUntil = performance.now() + 5000;
+    if (hasCode(error, STRAIN) && !this.request.waitsUntil) this.cluster.throttle.onStrain(sentAt);
+    if (hasCode(error, [...OUTAGE, ...LOCAL]) && !error.retryAfter) node.avoidedUntil = performance.now() + 5000;
     node.isDown ||= error.code === "CONNECTION_LOST" || (error.code === "TIMED_OUT" && error instanceof InDoubt);
     if (performance.now() - sentAt > this.#timeout * 0.8) this.#timeout *= 1.5; // the link may just be slow
   }

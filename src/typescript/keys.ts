@@ -1,4 +1,4 @@
-import { AtomicKeys } from "./atomic";
+import { AtomicKeys, type Change } from "./atomic";
 import { writeAll } from "./batch";
 import type { Request } from "./dispatch";
 import { hasCode, Refused } from "./errors";
@@ -17,7 +17,6 @@ export type Entry<T> = { key: string; value: T; context: string };
 export type Written = { siblings: number; context: string; fallbackNodes: string[] };
 export const PUT = ["context", "contentType", "ttl", "w", "sloppy", "idempotencyKey"] as const;
 export type PutOptions = Options<(typeof PUT)[number]>;
-export type Change<T> = (value: T | undefined) => T | Promise<T>;
 
 const REQUEST_BYTES_MAX = 8 << 20;
 

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { dirname, resolve } from "node:path";
-import { checkServerIdentity } from "node:tls";
+import { checkServerIdentity, createSecureContext } from "node:tls";
 import type { Fetch } from "./http";
 
 const FIELD = /\b(token|ca|certificate|private_key)["']?\s*=\s*("""|'''|"|')(.*?)(?:\2|$)/gs;
@@ -33,8 +33,9 @@ function parse(saved: Buffer, directory: string) {
   });
   const headers: Record<string, string> = token ? { authorization: `Bearer ${token}` } : {};
   // The certificates that nodes issue to themselves have this name, under whichever address they are reached.
-  if (trusted.some(({ subject }) => subject.includes("O=Starling cluster"))) headers.host = "starling.cluster";
-  return { ca: trusted.length ? trusted.map(String) : undefined, cert, key, headers, allowPartialTrustChain: true };
+  const servername = trusted.some((one) => one.subject.includes("O=Starling cluster")) ? "starling.cluster" : undefined;
+  const tls = { ca: trusted.join("") || undefined, cert, key, allowPartialTrustChain: true };
+  return { ...tls, secureContext: createSecureContext({ ...tls, minVersion: "TLSv1.3" }), servername, headers };
 }
 
 /**
@@ -46,15 +47,15 @@ export function fetchWithLogin(login: string, hosts: string[]): Fetch {
   const load = () => (path ? parse(readFileSync(path), dirname(path)) : parse(Buffer.from(login), "."));
   const verify: typeof checkServerIdentity = (host, peer) =>
     hosts.some((given) => !checkServerIdentity(given, peer)) ? undefined : checkServerIdentity(host, peer);
-  const agent = new Agent({ keepAlive: true, timeout: 20_000, minVersion: "TLSv1.3", checkServerIdentity: verify });
+  const agent = new Agent({ keepAlive: true, timeout: 20_000, checkServerIdentity: verify });
   let current = load();
   let loaded = "";
 
   return (url, { method, headers, body, signal }) => {
     try {
-      // The file is loaded when it changes, and every ten seconds for the sake of a renewed client certificate.
+      // The file is loaded when it changes, and every minute for the sake of a renewed client certificate.
       const file = path ? statSync(path) : undefined;
-      const stamp = `${file?.ctimeMs} ${Math.floor(performance.now() / 10_000)}`;
+      const stamp = `${file?.ctimeMs} ${Math.floor(performance.now() / 60_000)}`;
       if (stamp !== loaded && !file?.isFIFO()) current = load();
       loaded = stamp;
     } catch {

@@ -34,7 +34,7 @@ export class Scope<T> {
   }
 
   send<Reply>(limit: Limit, request: Request): Promise<Reply> {
-    return new Dispatch(this.cluster, { ...request, query: { ...this.place, ...request.query } }, limit).run();
+    return new Dispatch<Reply>(this.cluster, { ...request, query: { ...this.place, ...request.query } }, limit).run();
   }
 
   /** Runs one round of a watch. Returns undefined after an outage or an abort. */

@@ -7,7 +7,8 @@ const MS_PER_TOKEN = 100;
 
 /** Keeps a client from adding to an overload: limits its attempts in flight, and has a budget for retries. */
 export class Throttle extends Semaphore {
-  override capacity = 64;
+  // It starts small, because many TLS handshakes at once would take longer than an attempt may.
+  override capacity = 16;
   #loweredAt = 0;
   #tokens = TOKENS_MAX;
   #refilledAt = 0;
@@ -33,7 +34,7 @@ export class Throttle extends Semaphore {
   }
 
   /** Halves the window, once for all attempts that were in flight together. */
-  onOverloaded(sentAt: number): void {
+  onStrain(sentAt: number): void {
     if (sentAt < this.#loweredAt) return;
     this.capacity = Math.max(this.capacity / 2, WINDOW_MIN);
     this.#loweredAt = performance.now();

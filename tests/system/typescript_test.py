@@ -38,7 +38,8 @@ class TypeScript(secured.SecuredTest):
         nodes = json.dumps([{"address": node.http, "zone": node.name, "pid": node.process.pid} for node in self.nodes])
         for name in names:
             with self.subTest(name):
-                self.execute("node", SOURCE / f"tests/system/typescript/{name}.mjs", NODES=nodes, **variables)
+                file = SOURCE / f"tests/system/typescript/{name}.mjs"
+                print(self.execute("node", "--test-reporter=spec", file, NODES=nodes, **variables))
 
     def test_an_open_cluster(self):
         self.cluster(secured=False)[0].call("bucket.set", "atomic", {"items": "atomic"})
@@ -54,10 +55,10 @@ class TypeScript(secured.SecuredTest):
     def test_an_operators_certificates(self):
         ca = pki.Certificate(self.root, "ca")
         server = pki.Certificate(self.root, "server", ca, "subjectAltName=IP:127.0.0.1")
-        pki.Certificate(self.root, "shop", ca, pki.CLIENT)
+        pki.Certificate(self.root, "client", ca, pki.CLIENT, subject="/CN=shop")
         node = self.node("node").configure(certificate=server.file, private_key=server.key, client_ca=ca.file)
         login = self.add_user(node.start("ready:"), "shop", "--write-all").path
-        login.write_text(f'certificate = "shop.pem"\nprivate_key = "shop.key"\nca = """\n{ca.pem}"""\n')
+        login.write_text(f'certificate = "client.pem"\nprivate_key = "client.key"\nca = """\n{ca.pem}"""\n')
         self.assertEqual(Bridge([node.http], "", login=login).call("put", "k", b"v")["siblings"], 1)
 
     def test_installation_and_the_guide(self):

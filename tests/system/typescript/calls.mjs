@@ -59,6 +59,14 @@ test("concurrent updates lose nothing", async () => {
   }
 });
 
+test("atomic updates are exact, and keep the TTL", async () => {
+  const increment = (value = "0") => String(Number(value) + 1);
+  await db.atomic.update("updated", increment, { ttl: 600_000 });
+  await Promise.all(range(30).map((n) => clients[n % 3].atomic.update("updated", increment)));
+  const { value, ttl } = await db.atomic.get("updated");
+  deepEqual([value, ttl <= 600_000], ["31", true]);
+});
+
 test("siblings need a merge", async () => {
   for (const value of ["a", "b"]) await db.put("siblings", value, { context: "" });
   await rejects(db.update("siblings", String), { code: "TOO_MANY_SIBLINGS" });
