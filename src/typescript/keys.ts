@@ -61,7 +61,7 @@ export abstract class Keys<T> {
     const seen = call.context === undefined ? await this.fetch(call, key, true) : undefined;
     const context = seen?.context ?? call.context ?? "";
     if (!context || seen?.values.length === 0) return { siblings: 0, context, fallbackNodes: [] };
-    const request = this.#write({ ...call, context, ttl: undefined }, key);
+    const request = { ...this.#write({ ...call, context }, key), query: { w: call.w, sloppy: call.sloppy } };
     return writtenOf(key, await this.scope.send(call, { ...request, method: "DELETE" }));
   }
 
@@ -139,7 +139,9 @@ export abstract class Keys<T> {
   }
 
   #write({ w, sloppy, ttl, context, contentType, ifVersion, idempotencyKey }: Call, key: string): Request {
-    const query = { w, sloppy, ttl: duration(ttl), replace: context === undefined || undefined };
+    // A caller who can merge gets siblings even in a bucket whose `conflicts` is `latest`.
+    const replace = context === undefined || (this.scope.options.merge ? false : undefined);
+    const query = { w, sloppy, ttl: duration(ttl), replace };
     const headers = { "starling-context": context ?? "", ...(contentType && { "content-type": contentType }) };
     if (/[^ -~]/.test(`${context}${contentType}`)) throw new TypeError("context and contentType must be ASCII");
     const path = pathOf(this.#route, key);

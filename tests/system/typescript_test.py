@@ -42,7 +42,9 @@ class TypeScript(secured.SecuredTest):
                 print(self.execute("node", "--test-reporter=spec", file, NODES=nodes, **variables))
 
     def test_an_open_cluster(self):
-        self.cluster(secured=False)[0].call("bucket.set", "atomic", {"items": "atomic"})
+        node = self.cluster(secured=False)[0]
+        node.call("bucket.set", "atomic", {"items": "atomic"})
+        node.call("bucket.set", "latest", {"conflicts": "latest"})
         self.run_cases("scripted", "calls", "faults")
 
     def test_a_secured_cluster(self):

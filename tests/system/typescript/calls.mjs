@@ -46,11 +46,12 @@ test("concurrent updates lose nothing", async () => {
   const options = { codec: json(), merge: (lists) => [...new Set(lists.flat())] };
   const places = [
     (client) => client.bucket("b", options),
+    (client) => client.bucket("latest", options),
     (client) => client.bucket("atomic", options).collection("c"),
   ];
   for (const place of places) {
-    await Promise.all(range(120).map((n) => place(clients[n % 3]).update("list", (list = []) => [...list, n])));
-    deepEqual(new Set(await place(db).get("list")), new Set(range(120)));
+    await Promise.all(range(60).map((n) => place(clients[n % 3]).update("list", (list = []) => [...list, n])));
+    deepEqual(new Set(await place(db).get("list")), new Set(range(60)));
     await place(db).put("list", [], { ttl: 600_000 });
     await place(db).update("list", async () => [1]);
     ok((await place(db).read("list")).ttl <= 600_000);

@@ -16,7 +16,7 @@ test("a frozen node stalls neither later calls, nor watches, nor a lease", async
   const [db, watcher, holder] = range(3).map(connect);
   await db.get("k");
   const items = watcher.collection("frozen");
-  const change = items.watch({ position: await items.position() }).next();
+  const change = items.watch({ position: await items.position(), signal: AbortSignal.timeout(60_000) }).next();
   const work = async () => {
     await sleep(500);
     process.kill(pid, "SIGSTOP");

@@ -16,7 +16,10 @@ export async function all(iterable) {
 /** Serves HTTP until the test ends, and returns the address. */
 export async function serve(test, handle) {
   const server = createServer(handle).listen(0, "127.0.0.1");
-  test.after(() => server.close().closeAllConnections());
+  test.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   await once(server, "listening");
   return `127.0.0.1:${server.address().port}`;
 }
