@@ -111,7 +111,7 @@ class Page(PageTest, harness.SystemTest):
         self.assertRegex(command, r"^kvcli cluster join \w+ \w+$")
         self.kvcli(*command.split()[1:], "--wait")
         self.wait_for_text("#lead", "3 nodes keep 3 replicas of each key")
-        self.assertRegex(self.kvcli("cluster", "events"), "'node<b>3' joined the ring")
+        self.assertRegex(self.kvcli("cluster", "events"), "(?s)'node2' started.*began to join.*<b>3' joined the ring")
 
     def test_a_node_in_no_cluster_says_how_to_found_one(self):
         http = f"127.0.0.1:{next(harness.PORTS)}"

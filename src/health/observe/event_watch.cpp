@@ -76,9 +76,14 @@ void EventWatch::poll(const wire::Usage& usage, bool is_recovering, const port::
   const bool is_informed = self.generation.value <= 1 || view.now >= started_ + gossip_catch_up;
   if (is_informed) watch_majority(view);
   std::erase_if(members_, [&](const auto& member) { return view.ring.find(member.first) == nullptr; });
-  watch_member(self, true);
+  if (!members_.contains(self.node)) {
+    // The node may have waited long for its ring.
+    time_ms_ -= std::min(time_ms_, static_cast<std::uint64_t>((view.now - started_) / 1ms));
+    watch_member(self, true);
+    read_clock(view);
+  }
   for (const ring::Member& member : view.ring.members())
-    if (const auto* heard = roster_.membership.find(member.id); heard != nullptr && member.id != self.node)
+    if (const auto* heard = roster_.membership.find(member.id); heard != nullptr)
       watch_member(*heard, is_informed && members_[member.id].generation != Generation{});
 
   const auto report = [&](std::string_view what) { record_own(fmt::format("node '{}' {}", self.name, what)); };
