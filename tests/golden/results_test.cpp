@@ -313,6 +313,7 @@ void record_status(Recorder& record) {
       .load = port::ClusterLoad{{15, 16, 17}, 18us, 19us},
       .events = {{20, 21, "event"}}};
   record("cluster.status/bare", port::StatusReply{.upgrade_pending = true}, as<api::Status>);
+  record("cluster.status/idle", port::StatusReply{.load = port::ClusterLoad()}, as<api::Status>);
   record("cluster.status/full", status, as<api::Status>);
   record("cluster.members/full", port::MembersReply{members()}, as<std::vector<api::Member>>);
 
