@@ -1,5 +1,7 @@
 """What the tests of the page do in a browser."""
 
+import atexit
+import functools
 import json
 import unittest
 
@@ -9,11 +11,22 @@ import harness
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
+@functools.cache
+def shared_browser(trusted_key):
+    """Starting Chromium takes longer than most tests."""
+    page = browser.Browser(trusted_key=trusted_key)
+    atexit.register(page.close)
+    return page
+
+
 @unittest.skipUnless(browser.CHROMIUM, "chromium is not installed")
 class PageTest(unittest.TestCase):
-    def open(self, url, **options):
-        self.page = browser.Browser(**options)
-        self.addCleanup(self.page.close)
+    def open(self, url, trusted_key=b""):
+        self.page = shared_browser(trusted_key)
+        self.page.shape(1200, 900)
+        self.page.console.clear()
+        self.page.asked.clear()
+        self.addCleanup(self.page.open, "about:blank")
         self.addCleanup(lambda: self.assertEqual(self.texts("img, main script"), []))
         self.page.open(url)
 
@@ -21,7 +34,7 @@ class PageTest(unittest.TestCase):
         return self.page.run(f"[...document.querySelectorAll({json.dumps(selector)})].map(one => one.innerText)")
 
     def text(self, selector):
-        return "\n".join(self.texts(selector))
+        return "\n".join(self.texts(selector)).replace("\n\t", "\t")
 
     def wait_for_text(self, selector, *words):
         harness.wait_until(lambda: all(word in self.text(selector) for word in words),

@@ -19,10 +19,10 @@ CURVES_AFTER = 30  # seconds, in which the page gathers its curves
 
 
 class Nodes(list):
-    """What measure.load needs of a cluster: all clients ask the node that serves the page."""
+    """What measure.load needs of a cluster."""
 
     def addresses(self) -> str:
-        return self[0].settings["listen.client"]
+        return ",".join(node.settings["listen.client"] for node in self)
 
     def user_flags(self) -> list[str]:
         return []
@@ -56,6 +56,7 @@ def take_all(directory: str, nodes: Nodes, page: Browser) -> None:
     load_keys(nodes, KEYS, 1000)
     with bench(nodes, KEYS, "--workload", "a", "--value-size", 1000, "--rate", 140, "--time", "10m") as load:
         try:
+            harness.elapse(11, "the loading of the keys leaves the figures")
             page.open(f"http://{http}/")
             take(page, "page.png", "All is well", after=CURVES_AFTER)
             nodes[2].kill()

@@ -40,7 +40,10 @@ async function bucketsScreen(view) {
   const columns = { Bucket: "name", Keys: "amount", Items: "amount optional", Size: "amount", ...defaults };
   const body = [
     rows.length > 0
-      ? [table(columns, rows), note("Approximate, for one replica. The keys include atomic keys and items.")]
+      ? [
+          table(columns, rows),
+          note("Approximate, for one replica, after compression. The keys include atomic keys and items."),
+        ]
       : html("p", {}, "No bucket with data or defaults was found among those that you may see."),
     warning && note(sentence(warning)),
     pager(from > 0 && {}, end < buckets.length && { from: String(end) }),

@@ -60,7 +60,9 @@ function searchFields(view) {
 function onSearch(event) {
   event.preventDefault();
   const fields = new FormData(/** @type {HTMLFormElement} */ (event.target));
-  const name = toName(String(fields.get("key")));
+  const input = /** @type {HTMLInputElement} */ (byId("key"));
+  // The field shows the bytes of a binary prefix as escapes.
+  const name = input.value === input.defaultValue ? (shownView.prefix ?? "") : toName(input.value);
   const view = { ...shownView, bucket: shownView.bucket ?? toName(String(fields.get("bucket"))), from: undefined };
   const opens = name !== "" && event.submitter?.id === "open";
   const address = addressOf(opens ? childView(view, name) : { ...view, prefix: name || undefined, after: undefined });

@@ -52,6 +52,7 @@ function table(columns, rows) {
 
 /** Gives `shown` the attributes and content of `next`. @param {Element} shown @param {Element} next */
 function update(shown, next) {
+  // "open" is the user's, who has unfolded a list.
   for (const name of shown.getAttributeNames())
     if (!next.hasAttribute(name) && name !== "open") shown.removeAttribute(name);
   for (const { name, value } of next.attributes)

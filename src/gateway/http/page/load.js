@@ -3,6 +3,7 @@
 
 const LOAD_PERIOD_SECONDS = 10; // over which the status counts
 const CHART_MS = 10 * 60 * 1000;
+const CHART_GAP_MS = 30 * 1000;
 
 /** The loads since the page was opened. @type {(Load & {at: number})[]} */
 const loads = [];
@@ -60,7 +61,7 @@ function showLoad(load, nodes) {
   if (!load) return show("requests", note("No node has reported its requests."));
   const at = performance.now();
   // The page does not measure while it is hidden, and a line across that gap would be made up.
-  if (at - (loads.at(-1)?.at ?? at) > 3000 * LOAD_PERIOD_SECONDS) loads.length = 0;
+  if (at - (loads.at(-1)?.at ?? at) > CHART_GAP_MS) loads.length = 0;
   loads.push({ ...load, at });
   while (loads[0].at < at - CHART_MS) loads.shift();
   const rates = chart("Requests a second", perSecond, [
@@ -69,8 +70,8 @@ function showLoad(load, nodes) {
     ["failed", "failed"],
   ]);
   const latencies = chart("Latency", latency, [
-    ["p50_us", "half are faster (p50)"],
-    ["p99_us", "99 % are faster (p99)"],
+    ["p50_us", "median latency"],
+    ["p99_us", "99th percentile"],
   ]);
   show(
     "requests",

@@ -68,6 +68,7 @@ function valueCard(content, origin, view) {
     text
       ? html("pre", { tabindex: 0 }, text.slice(0, CHARACTERS_SHOWN), isCut && "…")
       : html("p", {}, valuePreview(content)),
+    action,
     small(
       sized(size),
       base64 && ", binary, in hexadecimal",
@@ -80,7 +81,6 @@ function valueCard(content, origin, view) {
         `Written ${new Date(origin.written_ms).toLocaleString()}: write ${plain.format(origin.write)} of `,
         writerId(origin.writer),
       ),
-    action,
   );
 }
 

@@ -1,6 +1,8 @@
 "use strict";
 // One sentence on how the cluster is, and what to do.
 
+const HEADLINE_LENGTH_MAX = 100;
+
 /** @typedef {{tone: "good" | "warn" | "bad", headline: string, lead: string}} Verdict */
 
 /** Says what clients notice while replicas are away. @param {Status} status */
@@ -69,7 +71,8 @@ function verdictOf(status, ring, nodes) {
   const tone = status.partitions_below_quorum > 0 ? "bad" : "warn";
   const outage = outageHeadline(status, nodes, self);
   if (outage) return { tone, headline: outage, lead: quorumSentence(status) };
-  if (first && first.what.length > 100) return { tone, headline: "Not all is well.", lead: quorumSentence(status) };
+  if (first && first.what.length > HEADLINE_LENGTH_MAX)
+    return { tone, headline: "Not all is well.", lead: quorumSentence(status) };
   if (first) return { tone, headline: sentence(first.what), lead: sentence(first.advice) };
   const trouble = remoteTrouble(nodes);
   if (trouble) return trouble;
