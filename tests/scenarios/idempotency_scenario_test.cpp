@@ -197,6 +197,20 @@ TEST_CASE("without a majority a repeat is in doubt, and a write with w=one and a
   CHECK(scene.value("/v1/kv/weak?r=one") == "v");
 }
 
+TEST_CASE("the status of a batch with an Idempotency-Key tells whether to repeat it") {
+  IdempotencyScene scene;
+  const HttpRequest batch{"POST", "/v2/batch/put", R"([{"key": "a", "value": "1"}])"};
+  for (HostIndex host = 1; host < 3; ++host) scene.world.host(host).kill();
+  const HttpResponse failed = scene.http(0, keyed(batch));
+  CHECK(failed.status == 503);
+  CHECK(failed.body.contains("IN_DOUBT"));
+  CHECK(scene.http(0, keyed({"POST", "/v2/batch/get", R"(["a"])"})).status >= 500);
+  CHECK(scene.http(0, keyed({"POST", "/v1/batch/put", batch.body})).status == 200);
+  scene.restart_all();
+  CHECK(scene.http(1, keyed(batch)).status == 200);
+  CHECK(scene.value("/v1/kv/a") == "1");
+}
+
 TEST_CASE("a small quorum does not let an Idempotency-Key write twice") {
   CHECK(value_after_lone_repeat(keyed({"PUT", "/v1/kv/k?replace&w=one", "old"})) == "new");
 }

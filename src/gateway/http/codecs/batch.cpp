@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_table.hpp"
 #include "gateway/handlers/decode.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/json/batch_items.hpp"
@@ -81,12 +82,19 @@ class BatchCodec final : public Codec {
     Item& item = items_[owners_[index]];
     if (item.partial) outcome = combine(*std::move(item.partial), std::move(outcome));
     if (--item.missing > 0) return void(item.partial = std::move(outcome));
+    const auto* failure = std::get_if<port::Failure>(&outcome);
+    if (failure != nullptr && meaning_of(failure->error.code).http_status >= 500) server_error_ = failure->error;
     item.text = json_of_item(call, item, outcome).text + (lines_ ? "\n" : &item == &items_.back() ? "" : ",");
     item.text.shrink_to_fit();
     gathered_bytes_ += item.text.size();
   }
 
   Response encode(const Call&, Outcome&&) override {
+    // A client that sends the header decides by the status alone whether to repeat a request.
+    if (server_error_ && is_v2() && request_.has("idempotency-key")) {
+      if (!endpoint_.method->writes()) return error_response(*server_error_);
+      return error_response({ErrorCode::in_doubt, "not all items of the batch are done: " + server_error_->message});
+    }
     Response response(200, lines_ ? "application/x-ndjson" : "application/json", Bytes(lines_ ? "" : R"({"items":[)"));
     for (Item& item : items_) response.body.emplace_back(std::move(item.text));
     if (!lines_) response.body.emplace_back(Bytes("]}\n"));
@@ -157,6 +165,7 @@ class BatchCodec final : public Codec {
   bool lines_ = false;
   bool replaces_ = false;
   std::size_t context_bytes_ = 0;
+  std::optional<Error> server_error_;  ///< of an item that may succeed when it is repeated
   std::vector<Item> items_;
   std::vector<std::size_t> owners_;  ///< for each item of the operation, its index in `items_`
 };
