@@ -64,6 +64,19 @@ TEST_CASE("events: a node that is cut off reports its isolation, and not the dea
     CHECK_MESSAGE(scene.count(words) == 1, words);
 }
 
+TEST_CASE("events: each loss of the majority is listed, even if it ends before anybody is declared dead") {
+  EventScene scene;
+  for (int outage = 0; outage < 3; ++outage) {
+    for (HostIndex host = 1; host < 3; ++host) scene.world.host(host).freeze();
+    const auto all = std::exchange(scene.running, {{0, {}}});
+    scene.run(12s);
+    for (HostIndex host = 1; host < 3; ++host) scene.world.host(host).thaw();
+    scene.running = all;
+    scene.run(30s);
+  }
+  CHECK(scene.count("had no majority") == 3);
+}
+
 TEST_CASE("events: a new member learns of its own join") {
   EventScene scene(1);
   scene.join(0, 3);
