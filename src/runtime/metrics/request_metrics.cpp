@@ -50,8 +50,11 @@ RequestMetrics::RequestMetrics() : kinds_(kind_names.size()), siblings_(sibling_
 bool RequestMetrics::is_watch(Kind kind) { return kind == Kind::atomic_watch || kind == Kind::item_watch; }
 
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
-  if (const auto* get = std::get_if<port::GetRequest>(&request))
-    return is_idempotency_record(get->key) ? Kind::idempotency_step : Kind::get;
+  if (const auto* get = std::get_if<port::GetRequest>(&request)) {
+    if (is_idempotency_record(get->key)) return Kind::idempotency_step;
+    const bool is_record = get->key.kind == ring::KeyKind::internal || get->key.kind == ring::KeyKind::upload_entry;
+    return is_record ? Kind::other : Kind::get;
+  }
   if (const auto* put = std::get_if<port::PutRequest>(&request)) {
     if (put->only_repeats || is_idempotency_record(put->key)) return Kind::idempotency_step;
     return put->tombstone ? Kind::remove : Kind::put;

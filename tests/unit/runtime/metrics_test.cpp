@@ -90,6 +90,15 @@ TEST_CASE("the data directory is measured at the start, and again every few seco
   CHECK(taken() == 1500);
 }
 
+TEST_CASE("reading the records of uploads, as the status does, is no load of clients") {
+  RequestMetrics requests;
+  requests.recent_load(0, {});
+  const ring::Key index = ring::Key::make(ring::reserved_bucket, "x").value();
+  REQUIRE(index.kind == ring::KeyKind::internal);
+  requests.on_answered(RequestMetrics::kind_of(port::GetRequest{.key = index}), 1ms, port::GetReply{});
+  CHECK(requests.recent_load(0, {}).requests == 0);
+}
+
 TEST_CASE("the steps of an idempotency key count only if they fail") {
   const ring::Key record = ring::Key::make(ring::reserved_bucket, ring::write_record_prefix).value();
   const auto read = RequestMetrics::kind_of(port::GetRequest{.key = record});
