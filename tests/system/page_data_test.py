@@ -172,19 +172,19 @@ class Data(PageTest, harness.SharedCluster):
         self.browse()
         self.page.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(self.root))
 
-        def save(label, value):
+        def save(label, key):
             self.activate(label)
-            saved = self.root / "value"
-            self.wait_until(lambda: saved.exists() and saved.read_bytes() == value)
+            saved = self.root / key
+            self.wait_until(lambda: saved.exists() and saved.read_bytes() == values[key])
             saved.unlink()
 
         self.follow("film")
-        save("Save its 9.4 MB", values["film"])
+        save("Save its 9.4 MB",  "film")
         self.back()
         self.follow("photo")
         self.assertLess(self.largest_answer(), 20_000)
         self.follow("Load all 3.0 MB")
-        save("Save its 3.0 MB", values["photo"])
+        save("Save its 3.0 MB",  "photo")
 
     def test_it_places_keys_as_clients_do(self):
         def name(word):

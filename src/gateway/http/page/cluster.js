@@ -2,6 +2,7 @@
 // The view of the cluster, from its status and its ring.
 
 const EVENTS_SHOWN = 6;
+const SILENCE_MS = 3000; // after this time without an answer, the page stops vouching for what it shows
 
 /** When the node last answered. @type {Date | undefined} */
 let statusTime;
@@ -59,10 +60,18 @@ function showCluster(status, ring) {
   showLargestCollections(status.collections ?? []);
 }
 
+/** Says that the figures on the page are no longer current. @param {unknown} [error] */
+function showOutdated(error) {
+  const lead = statusTime ? `What is below is from ${statusTime.toLocaleTimeString()}.` : "";
+  showVerdict({ tone: "bad", headline: explanation(error), lead }, []);
+}
+
 /** Reads and shows the cluster. Returns false if the user may not see it. */
 async function refreshCluster() {
   /** @type {[Status, Ring]} */
   let answers;
+  const silence = setTimeout(showOutdated, SILENCE_MS);
+
   try {
     answers = [await readStatus(), await ask("/v1/cluster/ring")];
   } catch (error) {
@@ -71,10 +80,11 @@ async function refreshCluster() {
       byId("details").hidden = true;
       showVerdict({ tone: "warn", headline: "This login may not see the status.", lead: error.message }, []);
     } else {
-      const lead = statusTime ? `What is below is from ${statusTime.toLocaleTimeString()}.` : "";
-      showVerdict({ tone: "bad", headline: explanation(error), lead }, []);
+      showOutdated(error);
     }
     return !isDenied;
+  } finally {
+    clearTimeout(silence);
   }
   statusTime = new Date();
   showSource(answers[0].members.find((member) => member.self)?.name ?? "");

@@ -104,6 +104,7 @@ async function refreshData() {
     showData(screen);
   } catch (error) {
     if (signal.aborted) return false;
+    show("when");
     showData({ view, body: html("p", { class: "error", role: "alert" }, explanation(error)) });
   }
   byId("found").ariaBusy = "false";

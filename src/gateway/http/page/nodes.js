@@ -91,7 +91,7 @@ function showMembers(status, ring, nodes) {
   const partitions = partitionCounts(ring);
   const rows = nodes.map((node) => [
     String(node.number),
-    [node.name, small(node.self ? "this node" : node.peer), node.machine && small(`on ${node.machine}`)],
+    [node.name, small(node.self ? "this node" : `peer ${node.peer}`), node.machine && small(`on ${node.machine}`)],
     stateCell(node),
     partitions.get(node.id) ?? "–",
     node.lag ? [counted(node.lag.hints, "hint"), small(`for ${lasting(node.lag.age_ms)}`)] : "–",
@@ -133,5 +133,5 @@ function showUsage(nodes) {
     Memory: "amount",
     Uptime: "amount optional",
   };
-  show("usage", table(columns, rows));
+  show("usage", table(columns, rows), note("A node's keys include its items and the chunks of large values."));
 }

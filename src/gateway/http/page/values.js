@@ -44,12 +44,15 @@ function valuePreview({ text, path, size, truncated }) {
   return html("i", {}, path ? "large value" : "binary");
 }
 
-/** Returns a link that saves a value which is large, or else completely loaded. @param {Content} content */
-function saveLink({ path, text, base64 = "", size }) {
+/**
+ * Returns a link that saves a value which is large, or else completely loaded.
+ * @param {Content} content @param {View} view
+ */
+function saveLink({ path, text, base64 = "", size }, { key = "" }) {
   const href =
     path ?? URL.createObjectURL(new Blob([rawBytes(text ?? { base64 })], { type: "application/octet-stream" }));
   if (!path) offeredFiles.push(href);
-  return html("a", { href, download: "value" }, `Save its ${sized(size)}`);
+  return html("a", { href, download: printable(fromName(key)).textContent ?? "value" }, `Save its ${sized(size)}`);
 }
 
 /** @param {Content} content @param {WriteOrigin | undefined} origin @param {View} view */
@@ -61,7 +64,7 @@ function valueCard(content, origin, view) {
   const isCut = truncated || text.length > CHARACTERS_SHOWN;
   const action = truncated
     ? link({ ...view, whole: "1" }, `Load all ${sized(size)}`)
-    : (path || base64 || view.whole) && saveLink(content);
+    : (path || base64 || view.whole) && saveLink(content, view);
   return html(
     "li",
     {},
@@ -78,7 +81,7 @@ function valueCard(content, origin, view) {
     small(content.ttl_ms ? `Expires ${expiry(content.ttl_ms)}` : "Never expires"),
     origin &&
       small(
-        `Written ${new Date(origin.written_ms).toLocaleString()}: write ${plain.format(origin.write)} of `,
+        `Written ${new Date(origin.written_ms).toLocaleString()}: write ${plain.format(origin.write)} of the writer `,
         writerId(origin.writer),
       ),
   );
