@@ -60,6 +60,7 @@ export class AtomicKeys<T> {
   add(key: string, amount: bigint, options?: Write<"ttl">): Promise<Sum<bigint>>;
   async add(key: string, amount: number | bigint, options: Write<"ttl"> = {}): Promise<Sum<number | bigint>> {
     const call = this.scope.call(options, "ttl", "idempotencyKey");
+    if (typeof amount !== "bigint" && !Number.isInteger(amount)) throw new TypeError("the amount must be an integer");
     const request = { method: "POST", query: { add: BigInt(amount), ttl: duration(call.ttl) } };
     const sum = await this.#write<{ value: string; version: number; ttl_ms?: number }>(call, key, request);
     const value = typeof amount === "bigint" ? BigInt(sum.value) : Number(sum.value);

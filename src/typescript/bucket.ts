@@ -15,7 +15,9 @@ export type Download = { size: number; contentType?: string; body: AsyncIterable
 /** A namespace of keys, collections and locks. */
 export class Bucket<T = string> extends Keys<T> {
   /** Returns a collection, which has this bucket's codec and options. */
-  collection(name: string): Collection<T> {
+  collection(name: string, options?: never): Collection<T> {
+    if (options) throw new TypeError("a collection takes no options: give them to its bucket");
+
     if (typeof name !== "string" || !name) throw new TypeError("a collection's name must be a non-empty string");
     return new Collection(new Scope(this.scope.cluster, { ...this.scope.place, collection: name }, this.scope.options));
   }
@@ -43,8 +45,11 @@ export class Bucket<T = string> extends Keys<T> {
   }
 
   /** Streams a value of any size into a key, without the codec. The value appears only when it is complete. */
-  async upload(key: string, source: Source, options: PutOptions = {}): Promise<Written> {
-    return this.store(this.scope.call(options, ...PUT), key, source);
+  async upload(key: string, source: Source | Blob, options: PutOptions = {}): Promise<Written> {
+    const chunks = source instanceof Blob ? source.stream() : (source as Source);
+    if (![Symbol.iterator, Symbol.asyncIterator].some((method) => method in Object(chunks)))
+      throw new TypeError("the source must be a string, a Uint8Array, a Blob or a stream");
+    return this.store(this.scope.call(options, ...PUT), key, chunks);
   }
 
   /** Returns a key's bytes as a stream, or undefined if the key is absent. */
@@ -59,7 +64,7 @@ export class Bucket<T = string> extends Keys<T> {
   async lock<R>(name: string, work: Work<R>, options: Options<"lease" | "wait"> = {}): Promise<R> {
     const call = { lease: 10_000, ...this.scope.call(options, "lease", "wait") };
     if (call.lease === Infinity) throw new TypeError("lease must be finite; the lock renews itself");
-    call.deadline = performance.now() + (call.wait ?? Infinity);
+    call.deadline = performance.now() + (call.wait ?? options.timeout ?? Infinity);
     const claim = () => inSession((newId) => new Claim(this.scope, name, call, newId).run(work));
     return this.scope.inTurn("lock", name, call, claim);
   }

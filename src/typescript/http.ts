@@ -39,7 +39,11 @@ function connectionError(origin: string, error: SystemError): StarlingError {
   const cause = error.cause ?? error;
   const { code = "", syscall, message } = cause.errors?.[0] ?? cause;
   if (/CERT|SIGNATURE|UNKNOWN_CA/.test(code) || message.includes("wrong version number"))
-    return new Refused("UNAUTHENTICATED", `${origin} has no TLS that fits the login: ${message}`, { cause });
+    return new Refused(
+      "UNAUTHENTICATED",
+      `TLS with ${origin} failed; pass the option login if, and only if, the cluster is secured: ${message}`,
+      { cause },
+    );
   const wasSent = syscall !== "connect" && syscall !== "getaddrinfo";
   const advice = origin.endsWith(":4701") ? "; use the port of listen.http, 4703 by default" : "";
   return new (wasSent ? InDoubt : Refused)("CONNECTION_LOST", `cannot reach ${origin}: ${message}${advice}`, { cause });
@@ -49,6 +53,8 @@ function replyOf(url: string, status: number, body: Buffer): unknown {
   const reply = jsonOf(body);
   if (reply && (status < 300 || reply.current)) return reply;
   if (reply?.acked) throw errorOf(reply);
+  if (status === 400 && body.includes("Starling node"))
+    throw new Refused("INVALID", `${new URL(url).origin} is not the node's HTTP port: use the address of listen.http`);
   const message = `${new URL(url).origin} answered with status ${status}, but not as Starling does: check your proxy`;
   throw new InDoubt(status >= 500 || status === 429 ? "CONNECTION_LOST" : "MALFORMED", message);
 }

@@ -6,6 +6,8 @@ import { percentEncoded } from "./wire";
 /** Returns the write with the caller's idempotency key, if there is one, in place of an id. */
 export function withKey(write: Request, key: string | undefined): Request {
   if (key === undefined) return write;
+  if (typeof key !== "string") throw new TypeError("idempotencyKey must be a string");
+
   return { ...write, headers: { ...write.headers, "idempotency-key": percentEncoded(key) }, newId: () => undefined };
 }
 

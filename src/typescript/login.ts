@@ -44,6 +44,7 @@ function parse(saved: Buffer, directory: string) {
  */
 export function fetchWithLogin(login: string, hosts: string[]): Fetch {
   const path = existsSync(login) ? resolve(login) : undefined;
+  if (!path && /^[^=\n]*\.[^=\n]*$/.test(login)) throw new TypeError(`login: no such file, seen from ${resolve()}`);
   const load = () => (path ? parse(readFileSync(path), dirname(path)) : parse(Buffer.from(login), "."));
   const verify: typeof checkServerIdentity = (host, peer) =>
     hosts.some((given) => !checkServerIdentity(given, peer)) ? undefined : checkServerIdentity(host, peer);

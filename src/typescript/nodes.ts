@@ -21,8 +21,17 @@ export class Node {
 export function urlOf(address: string, hasLogin: boolean): URL {
   const port = /:\d+\/?$/.test(address) ? "" : ":4703";
   const url = new URL(address.includes("://") ? address : `${hasLogin ? "https" : "http"}://${address}${port}`);
-  if (url.username || url.password || url.search || !(hasLogin ? /^https:/ : /^https?:/).test(url.protocol))
-    throw new TypeError("an address must be HOST, HOST:PORT or an HTTP URL, and a login needs https:// there");
+  const hasStrayPath = /^[^/]*\/[^/]|\/v[12]\/?$/.test(address);
+  if (
+    hasStrayPath ||
+    url.username ||
+    url.password ||
+    url.search ||
+    !(hasLogin ? /^https:/ : /^https?:/).test(url.protocol)
+  )
+    throw new TypeError(
+      "an address must be HOST, HOST:PORT or an HTTP URL without /v2, and a login needs https:// there",
+    );
   return url;
 }
 

@@ -33,7 +33,7 @@ export interface AllOptions {
   onRestart?: () => unknown;
   /** How long a lock outlasts a holder that has crashed. The default is 10,000. */
   lease?: number;
-  /** How long to wait for a lock. By default there is no limit. */
+  /** How long to wait for a lock. The default is the call's own `timeout`, or else no limit. */
   wait?: number;
 }
 

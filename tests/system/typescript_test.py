@@ -35,7 +35,8 @@ class TypeScript(secured.SecuredTest):
 
     def run_cases(self, *names, **variables):
         """Each file must also end by itself."""
-        nodes = json.dumps([{"address": node.http, "zone": node.name, "pid": node.process.pid} for node in self.nodes])
+        nodes = json.dumps([{"address": node.http, "peer": node.peer, "zone": node.name, "pid": node.process.pid}
+                            for node in self.nodes])
         for name in names:
             with self.subTest(name):
                 file = SOURCE / f"tests/system/typescript/{name}.mjs"

@@ -6,7 +6,7 @@ import { createReadStream } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { bytes, Client, json, LockLost } from "starling-kv";
-import { addresses, all, range } from "./support.mjs";
+import { addresses, all, nodes, range } from "./support.mjs";
 
 const clients = addresses.map((address) => new Client(address, { timeout: 60_000 }));
 const [db, other] = clients;
@@ -39,7 +39,16 @@ test("mistakes are refused", async () => {
   await rejects(db.put("mistake", "v", { w: 17 }), { name: "Refused", code: "INVALID" });
   await rejects(db.collection("c").put("k", "x".repeat(9 << 20)), { name: "Refused", code: "INVALID" });
   await rejects(db.collection("c").deleteRange({ prefix: undefined }), TypeError);
+  await rejects(db.atomic.add("mistake", 1.5), TypeError);
+  await rejects(db.put("mistake", "v", { idempotencyKey: 17 }), /idempotencyKey must/);
+  await rejects(db.upload("mistake", 17), /source must/);
+  throws(() => db.collection("c", { ttl: 1 }), /bucket/);
+  throws(() => new Client(`${addresses[0]}/v2`), /HOST:PORT/);
+  throws(() => new Client(addresses, { login: "absent.login" }), /no such file/);
   equal(await db.get("mistake"), undefined);
+});
+test("a node's other port is named as such", async () => {
+  await rejects(new Client(nodes[0].peer, { login: false }).put("k", "v"), { name: "Refused", message: /listen.http/ });
 });
 
 test("concurrent updates lose nothing", async () => {
@@ -106,6 +115,8 @@ test("streams have any size, and a broken one stores nothing", async () => {
     const { size, contentType, body } = await other.download("file");
     deepEqual([size, contentType, Buffer.concat(await all(body)).equals(value)], [value.length, "video/mp4", true]);
   }
+  await db.upload("blob", new Blob(["text"]));
+  equal(await db.get("blob"), "text");
   function* broken() {
     yield randomBytes(3 << 20);
     throw new Error("unreadable");
@@ -139,10 +150,17 @@ test("a lock has one holder, and rising tokens", async () => {
   await db.lock("lock", async () => {
     for (const client of [db, other]) {
       for (const wait of [0, 100]) await rejects(client.lock("lock", work, { wait }), { code: "LOCK_BUSY" });
+      await rejects(client.lock("lock", work, { timeout: 2000 }), { code: "LOCK_BUSY" });
       await rejects(client.lock("lock", work, { signal: AbortSignal.timeout(100) }), { code: "ABORTED" });
     }
   });
   equal((await db.atomic.get("lock")).version, 0);
+});
+
+test("a lock does not wait for an atomic key that is no lock", async () => {
+  await db.atomic.add("stock", 5);
+  await rejects(db.lock("stock", String), /no lock/);
+  equal((await db.atomic.get("stock")).value, "5");
 });
 
 test("a holder learns that its lock is lost", async () => {

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 
-/** Each has an address, a zone and a pid. */
+/** Each has an address, a peer address, a zone and a pid. */
 export const nodes = JSON.parse(process.env.NODES);
 export const addresses = nodes.map(({ address }) => address);
 export const range = (length) => Array.from({ length }, (_, index) => index);
