@@ -17,7 +17,6 @@ export class Bucket<T = string> extends Keys<T> {
   /** Returns a collection, which has this bucket's codec and options. */
   collection(name: string, options?: never): Collection<T> {
     if (options) throw new TypeError("a collection takes no options: give them to its bucket");
-
     if (typeof name !== "string" || !name) throw new TypeError("a collection's name must be a non-empty string");
     return new Collection(new Scope(this.scope.cluster, { ...this.scope.place, collection: name }, this.scope.options));
   }

@@ -39,11 +39,7 @@ function connectionError(origin: string, error: SystemError): StarlingError {
   const cause = error.cause ?? error;
   const { code = "", syscall, message } = cause.errors?.[0] ?? cause;
   if (/CERT|SIGNATURE|UNKNOWN_CA/.test(code) || message.includes("wrong version number"))
-    return new Refused(
-      "UNAUTHENTICATED",
-      `TLS with ${origin} failed; pass the option login if, and only if, the cluster is secured: ${message}`,
-      { cause },
-    );
+    return new Refused("UNAUTHENTICATED", `TLS with ${origin} failed; check the option login: ${message}`, { cause });
   const wasSent = syscall !== "connect" && syscall !== "getaddrinfo";
   const advice = origin.endsWith(":4701") ? "; use the port of listen.http, 4703 by default" : "";
   return new (wasSent ? InDoubt : Refused)("CONNECTION_LOST", `cannot reach ${origin}: ${message}${advice}`, { cause });

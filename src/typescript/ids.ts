@@ -7,7 +7,6 @@ import { percentEncoded } from "./wire";
 export function withKey(write: Request, key: string | undefined): Request {
   if (key === undefined) return write;
   if (typeof key !== "string") throw new TypeError("idempotencyKey must be a string");
-
   return { ...write, headers: { ...write.headers, "idempotency-key": percentEncoded(key) }, newId: () => undefined };
 }
 

@@ -54,10 +54,7 @@ export class Claim<T> {
         const current = await this.#bid(renewed(this.call), isLast || this.#version ? undefined : place);
         if (performance.now() < this.#endsAt - lease / 2) return;
         if (current?.version && current.ttl_ms === undefined)
-          throw new Refused(
-            "INVALID",
-            `the atomic key "${this.name}" never expires, so it is no lock: use another name`,
-          );
+          throw new Refused("INVALID", `the atomic key "${this.name}" has no TTL, so it is no lock: use another name`);
         // If the key is ours with little time left, as when it comes from the queue, the next bid renews it.
         if (this.#version && (current || !isLast)) continue;
         if (isLast) throw new Refused("LOCK_BUSY", `the lock "${this.name}" was not free in time: raise wait`);

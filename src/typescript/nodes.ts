@@ -22,16 +22,9 @@ export function urlOf(address: string, hasLogin: boolean): URL {
   const port = /:\d+\/?$/.test(address) ? "" : ":4703";
   const url = new URL(address.includes("://") ? address : `${hasLogin ? "https" : "http"}://${address}${port}`);
   const hasStrayPath = /^[^/]*\/[^/]|\/v[12]\/?$/.test(address);
-  if (
-    hasStrayPath ||
-    url.username ||
-    url.password ||
-    url.search ||
-    !(hasLogin ? /^https:/ : /^https?:/).test(url.protocol)
-  )
-    throw new TypeError(
-      "an address must be HOST, HOST:PORT or an HTTP URL without /v2, and a login needs https:// there",
-    );
+  if (hasStrayPath || url.username || url.password || url.search || !/^https?:/.test(url.protocol))
+    throw new TypeError("an address must be HOST, HOST:PORT, or an HTTP URL without /v2");
+  if (hasLogin && url.protocol !== "https:") throw new TypeError("with a login, an address needs https://");
   return url;
 }
 

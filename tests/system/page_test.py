@@ -55,11 +55,11 @@ class Page(PageTest, harness.SystemTest):
         self.wait_for_text("#repair", "Hints\nNone\n", "Counted at all 3 nodes.")
         self.wait_until(lambda: len({self.kvcli("-f", "json", "cluster", "events", node=n) for n in self.nodes}) == 1)
         self.assertRegex(self.kvcli("cluster", "events", node=third), r"(?s)'node3' went down.*'node3' started")
-                self.first.freeze()
+        self.first.freeze()
         self.wait_for_text("#headline", "This node does not answer")
         self.first.thaw()
         self.wait_for_text("#headline", "All is well")
-self.first.kill()
+        self.first.kill()
         self.wait_for_text("#headline", "This node does not answer")
 
     def test_it_tells_the_same_as_kvcli_and_the_metrics(self):

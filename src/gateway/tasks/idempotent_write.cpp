@@ -198,9 +198,9 @@ void IdempotentWrite::end(Outcome&& outcome) {
 }
 
 void IdempotentWrite::give_up(Error error) {
-    if (!key_.is_request_id && error.code == ErrorCode::unavailable && small_level(task_.gateway(), terms_.key, options_))
+  if (!key_.is_request_id && error.code == ErrorCode::unavailable && small_level(task_.gateway(), terms_.key, options_))
     error.message += "; an Idempotency-Key needs a majority, whatever w is";
-done_(port::Failure{is_retry_ ? doubted(std::move(error)) : error_before_lookup(key_, std::move(error))});
+  done_(port::Failure{is_retry_ ? doubted(std::move(error)) : error_before_lookup(key_, std::move(error))});
 }
 
 // --- The id and the age ---

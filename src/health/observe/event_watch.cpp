@@ -124,7 +124,7 @@ void EventWatch::watch_majority(const port::View& view) {
   const std::size_t voters = missing.size();
   std::erase_if(missing, [&](NodeId node) { return view.peers.reachable(node) && !view.peers.suspected(node); });
   const auto is_down = [&](NodeId node) {
-        const wire::MemberUpdate* member = roster_.membership.find(node);
+    const wire::MemberUpdate* member = roster_.membership.find(node);
     // A node that reaches nobody is slow to declare deaths, so a suspect without a connection counts too.
     return member != nullptr && member->state != wire::MemberState::alive && !view.peers.reachable(node);
   };
