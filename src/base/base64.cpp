@@ -12,13 +12,13 @@ constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmno
 constexpr auto alphabet_positions = [] {
   std::array<std::int8_t, 256> positions{};
   positions.fill(-1);
-  for (std::int8_t position = 0; const char letter : alphabet) positions[static_cast<std::size_t>(letter)] = position++;
+  for (std::int8_t at = 0; const char letter : alphabet) positions[static_cast<std::uint8_t>(letter)] = at++;
   return positions;
 }();
 
 /// Encodes three bytes as four letters.
-inline void encode_group(const char* in, char* out) {
-  const auto byte = [&](int at) -> std::uint32_t { return static_cast<std::uint8_t>(in[at]); };
+inline void encode_group(std::string_view in, char* out) {
+  const auto byte = [&](std::size_t at) -> std::uint32_t { return static_cast<std::uint8_t>(in[at]); };
   const std::uint32_t group = byte(0) << 16 | byte(1) << 8 | byte(2);
   out[0] = alphabet[group >> 18];
   out[1] = alphabet[group >> 12 & 63U];
@@ -31,11 +31,11 @@ inline void encode_group(const char* in, char* out) {
 std::string to_base64(std::string_view bytes) {
   std::string text((bytes.size() + 2) / 3 * 4, '=');
   char* out = text.data();
-  for (; bytes.size() >= 3; bytes.remove_prefix(3), out += 4) encode_group(bytes.data(), out);
+  for (; bytes.size() >= 3; bytes.remove_prefix(3), out += 4) encode_group(bytes, out);
   if (bytes.empty()) return text;
   std::array<char, 3> last{};
   bytes.copy(last.data(), last.size());
-  encode_group(last.data(), out);
+  encode_group({last.data(), last.size()}, out);
   if (bytes.size() == 1) out[2] = '=';
   out[3] = '=';
   return text;
