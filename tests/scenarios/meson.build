@@ -62,6 +62,9 @@ foreach name, arguments : {
   # A node is started on a full disk from a copy of its wiped directory, in the same instant in which it is killed.
   'an empty directory on a full disk is no unexplained exit': ['--seed', '1798770002006', '--nodes', '3', '--data-model', '--lost-state',
     '--only', '3,4,6,7', '--stop-after', '7968ms'],
+  # A write fails during a stall, which outlasts the failure by eight seconds.
+  'an I/O error that a stall has delayed is no unexplained exit': ['--seed', '1799150001145', '--nodes', '3', '--data-model',
+    '--lost-state', '--http', '--collections', '--only', '1,10,14', '--stop-after', '8437ms'],
   # A restore sends a value that was deleted long ago, while the key moves to an empty replica.
   'a backup shows no value that was replaced long before': ['--seed', '1798750001874', '--backups', '--data-model', '--maintenance',
     '--no-collections', '--only', 'none'],

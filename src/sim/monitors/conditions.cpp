@@ -65,7 +65,9 @@ void Conditions::poll_machines() {
     seen.has_space.see(ailment == Ailment::none, now);
     // A frozen process handles its disk's answers when it resumes.
     const bool works = ailment == Ailment::none || ailment == Ailment::full;
-    seen.disk_works.see(works && !host.frozen() && !host.disk().may_be_damaged(), now);
+    // A write that has failed during a stall is answered when the stall ends.
+    const bool may_hold_error = host.disk().stalled() && host.disk().is_writing() && seen.disk_works.state() == false;
+    seen.disk_works.see(works && !may_hold_error && !host.frozen() && !host.disk().may_be_damaged(), now);
     seen.clock_is_right.see(host.clock().offset() == 0s, now);
     // Gossip spreads a freeze, but only a node's own report tells of its disk. A clog delays it and breaks nothing.
     const bool must_report = host.disk().stalled() && !host.frozen();
