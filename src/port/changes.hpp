@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "base/value_type.hpp"
+#include "causal/seen.hpp"
+#include "format/key.hpp"
+#include "ring/policy.hpp"
+
+/// The requests of the change feed (part of port/client.hpp).
+namespace starling::port {
+
+/// Waits until keys or items have writes that `position` does not cover, and returns their present states.
+struct FeedRequest {
+  Bytes position{};               ///< empty: covers nothing
+  std::optional<Bytes> bucket{};  ///< unset: all buckets
+  std::string consumer{};         ///< a named reader, which confirms `position`
+  bool from_now{};                ///< returns at once, with no changes and a position that covers all done writes
+  bool names_only{};
+  std::uint32_t limit{};              ///< 0: as many as a page holds
+  std::optional<Duration> timeout{};  ///< of the wait
+  std::optional<ring::Requester> requester{};
+};
+
+/// A key of any kind as a client sees it. The members are those of ScanReply::Item.
+struct KeyState {
+  ring::Key key;
+  bool deleted{};
+  std::vector<Bytes> values{};
+  Bytes context{};
+  std::vector<std::uint64_t> ttls_ms{};
+  std::vector<std::uint64_t> deadlines{};
+  std::uint64_t version{};
+  ValueType type{};
+};
+
+struct FeedReply {
+  std::vector<KeyState> changes;
+  Bytes position;
+  bool more{};  ///< the reader has not caught up
+};
+
+/// Reads keys of one partition at a majority, and tells which writes the result reflects. Only the core asks this.
+struct StatesRequest {
+  std::vector<ring::Key> keys;   ///< ascending; at least one, and at most format::scan_ranges_max
+  std::vector<NodeId> replicas;  ///< are asked before the others
+  std::uint32_t bytes_max{};
+  bool names_only{};
+};
+
+struct StatesReply {
+  std::vector<KeyState> states;     ///< of the first keys, as many as fit
+  ring::Key complete_to{};          ///< if some are left out: they follow this key
+  std::vector<NodeId> replicas{};   ///< have been read
+  causal::VersionVector base{};     ///< of their joined `seen`
+  std::vector<causal::Dot> dots{};  ///< of the siblings in these states
+};
+
+}  // namespace starling::port

@@ -1,0 +1,95 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/error.hpp"
+#include "base/ids.hpp"
+#include "base/time.hpp"
+#include "base/value_type.hpp"
+#include "causal/seen.hpp"
+
+/// The change feed as nodes and sites exchange it (feed/changes/service.hpp).
+namespace starling::wire {
+
+/// Selects among the clients' keys and items.
+struct ChangeFilter {
+  bool registers_only{};
+  bool only_listed{};            ///< selects the listed buckets; otherwise all others
+  std::vector<Bytes> buckets{};  ///< ascending
+};
+
+/// The present state of a key, as a read at a majority shows it.
+struct Change {
+  Bytes key;                               ///< ring::Key::bytes
+  bool deleted{};                          ///< or expired
+  std::vector<Bytes> values{};             ///< a register has one
+  std::vector<std::uint64_t> deadlines{};  ///< of each value; empty if none expires
+  std::uint64_t version{};                 ///< of a register that is not deleted
+  ValueType type{};
+};
+
+/// A reader's place in one partition. The position is opaque, and empty at the start. It is not bound to a filter: a
+/// reader that selects further keys must start again.
+struct PartitionPosition {
+  PartitionId partition;
+  Bytes position{};
+};
+
+/// The news of one partition. A *first pass* returns all its keys in the order of ring::Key, and no deletes.
+struct PartitionChanges {
+  PartitionId partition;
+  std::optional<Error> error{};   ///< after `position_expired` the reader must start again; others are temporary
+  std::vector<Change> changes{};  ///< all of one pass, in the order of ring::Key
+  Bytes position{};               ///< empty: unchanged
+  bool first_pass{};              ///< the request's position was at the start, or within the first pass
+  Bytes reached{};                ///< the key up to which an unfinished pass has come; empty if it has ended
+  bool behind{};                  ///< it may lack writes that were done before SiteChangesReply::time_ms
+};
+
+struct SiteChangesReply {
+  std::vector<PartitionChanges> partitions;  ///< leaves out those that are unchanged and not behind
+  std::uint64_t time_ms{};                   ///< had certainly passed at the source before it read these states
+};
+/// Reads the changes of some partitions. Earlier ones have priority if the reply cannot hold all.
+struct SiteChanges {
+  using Reply = SiteChangesReply;
+  std::vector<PartitionPosition> partitions;
+  ChangeFilter filter{};
+  std::uint32_t bytes_max{};  ///< of the changes; the first always fits. 0: the default
+  Duration wait{};            ///< for a change, unless the position of a partition is behind
+};
+
+/// Asks a replica for the next keys of a partition that have dots outside `since`.
+struct NameSearch {
+  PartitionId partition;
+  Epoch version;
+  causal::Seen since;
+  causal::Seen known{};  ///< FoundNames::seen abbreviates none of these, nor of `since`
+  causal::Seen until{};  ///< unless empty, the keys with only other new dots may be left to the next pass
+  Bytes after{};
+  std::uint32_t names_max{};  ///< 0: asks only for `seen`
+};
+
+struct FoundNames {
+  std::optional<Error> error{};
+  std::vector<Bytes> keys{};  ///< in the order of ring::Key
+  Bytes complete_to{};        ///< empty: the search has reached the end of the partition
+  causal::Seen seen{};        ///< abbreviated
+  bool lacks_deletes{};       ///< it may have reaped deletes outside `since` that it cannot name
+};
+
+struct FindNamesReply {
+  std::vector<FoundNames> partitions;  ///< one for each search
+  std::uint64_t write_stamp{};         ///< from before the searches
+};
+/// Sent between the members of one cluster.
+struct FindNames {
+  using Reply = FindNamesReply;
+  std::vector<NameSearch> searches;
+  ChangeFilter filter;
+};
+
+}  // namespace starling::wire
