@@ -9,7 +9,6 @@
 namespace starling::client {
 namespace {
 
-constexpr Duration connect_timeout = 2s;
 constexpr Duration first_pause = 50ms;
 constexpr Duration longest_pause = 2s;
 constexpr Duration away_at_least = 250ms;
@@ -44,7 +43,7 @@ void Endpoint::tick(Instant now) {
   if (dormant_ || trying_ || now < next_try_) return;
   trying_ = true;
   began_ = now;
-  give_up_at_ = now + connect_timeout;
+  give_up_at_ = now + connect_timeout_;
   connect();
 }
 
@@ -64,8 +63,8 @@ void Endpoint::retry_soon() { next_try_ = std::min(next_try_, failed_at_ + 2 * f
 
 /// The look-up goes on, and the connection has its time when it has come.
 void Endpoint::tell_of_look_up(Instant now) {
-  give_up_at_ = now + connect_timeout;
-  if (now < began_ + connect_timeout || failed()) return;
+  give_up_at_ = now + connect_timeout_;
+  if (now < began_ + connect_timeout_ || failed()) return;
   why_ = "its name is still being looked up, and no name server has answered";
   listener_.on_unusable(*this, why_);
 }

@@ -66,6 +66,8 @@ class Endpoint final : private Connection::Listener {
   /// A dormant endpoint is a known address that no call has needed yet. It does not connect.
   bool dormant() const { return dormant_; }
   void set_dormant(bool dormant) { dormant_ = dormant; }
+  /// Sets the time for connecting, the TLS handshake and the hello together.
+  void set_connect_timeout(Duration timeout) { connect_timeout_ = timeout; }
 
   /// Connects if it is time to; asks a node that owes answers and is silent if it is there, and gives it up in the end.
   void tick(Instant now);
@@ -99,6 +101,7 @@ class Endpoint final : private Connection::Listener {
   bool configured_;
   std::string client_name_;
   Duration patience_;
+  Duration connect_timeout_ = 2s;
   Connection connection_;
   NodeWindow window_;
   security::Login login_;  ///< of this connection; empty without TLS

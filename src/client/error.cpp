@@ -13,7 +13,7 @@ namespace {
 using Code = api::ErrorCode;
 
 /// The codes of the public API. Nodes have others for each other.
-constexpr std::array<std::pair<Code, ErrorCode>, 17> codes{{
+constexpr std::array<std::pair<Code, ErrorCode>, 18> codes{{
     {Code::invalid, ErrorCode::invalid},
     {Code::malformed, ErrorCode::malformed},
     {Code::unsupported, ErrorCode::unsupported},
@@ -31,6 +31,7 @@ constexpr std::array<std::pair<Code, ErrorCode>, 17> codes{{
     {Code::connection_lost, ErrorCode::connection_lost},
     {Code::unauthenticated, ErrorCode::unauthenticated},
     {Code::position_expired, ErrorCode::position_expired},
+    {Code::not_home, ErrorCode::not_home},
 }};
 
 /// A code that this build does not know is something it does not support.
@@ -40,6 +41,20 @@ Code code_named(std::string_view name) {
 }
 
 api::Outcome outcome_of(Code code) { return code == Code::in_doubt ? api::Outcome::in_doubt : api::Outcome::refused; }
+
+struct ErrorMap {
+  std::optional<std::string> name;
+  std::string message;
+  std::vector<std::string> acked;
+  std::uint64_t retry_after_ms{};
+};
+
+ErrorMap read_error_map(wire::Reader error) {
+  ErrorMap map;
+  client::Field({}, error).read_fields(protocol::results::Error(), map);
+  map.retry_after_ms = std::min<std::uint64_t>(map.retry_after_ms, 60'000);
+  return map;
+}
 
 }  // namespace
 
@@ -57,16 +72,20 @@ api::Error client::decode_error(wire::Reader error) {
     Code code = code_named(words.substr(0, space));
     return {code, outcome_of(code), std::string(words.substr(std::min(space + 1, words.size()))), {}};
   }
-  struct {
-    std::optional<std::string> name;
-    std::string message;
-    std::vector<std::string> acked;
-    std::uint64_t retry_after_ms{};
-  } map;
-  Field({}, error).read_fields(results::Error(), map);
+  ErrorMap map = read_error_map(error);
   const Code code = map.name ? code_named(*map.name) : Code::malformed;
   api::Error decoded{code, outcome_of(code), std::move(map.message), std::move(map.acked)};
-  decoded.retry_after = std::chrono::milliseconds(std::min<std::uint64_t>(map.retry_after_ms, 60'000));
+  decoded.retry_after = std::chrono::milliseconds(map.retry_after_ms);
+  return decoded;
+}
+
+Error client::decode_node_error(wire::Reader error) {
+  ErrorMap map = read_error_map(error);
+  Error decoded{ErrorCode::unsupported, std::move(map.message), static_cast<std::uint32_t>(map.retry_after_ms)};
+  for (const auto& [public_code, code] : codes)
+    if (map.name == name_of(code)) decoded.code = code;
+  for (const ErrorCode code : {ErrorCode::stale_ring, ErrorCode::wrong_cluster})
+    if (map.name == name_of(code)) decoded.code = code;
   return decoded;
 }
 

@@ -30,21 +30,24 @@ void look_for_descriptors() {
 
 }  // namespace
 
-Loop::Loop() : read_buffer_(std::make_unique_for_overwrite<char[]>(read_buffer_bytes)) {
+Loop::Loop() {
   look_for_descriptors();
-  if (const int status = uv_loop_init(&loop_); status != 0) throw std::system_error(-status, std::generic_category());
+  if (const int status = uv_loop_init(loop_); status != 0) throw std::system_error(-status, std::generic_category());
   prepare_.reset(new uv_prepare_t{});
-  uv_prepare_init(&loop_, prepare_.get());
+  uv_prepare_init(loop_, prepare_.get());
   prepare_->data = this;
   uv_prepare_start(prepare_.get(), [](uv_prepare_t* prepare) { static_cast<Loop*>(prepare->data)->flush(); });
   resolver_ = std::make_unique<Resolver>(*this);
 }
 
+Loop::Loop(uv_loop_t& host) : loop_(&host) { resolver_ = std::make_unique<Resolver>(*this); }
+
 Loop::~Loop() {
+  if (loop_ != &own_) return;
   resolver_.reset();
   prepare_.reset();
-  uv_run(&loop_, UV_RUN_DEFAULT);  // the close callbacks
-  ensure(uv_loop_close(&loop_) == 0, "a handle outlived its loop");
+  uv_run(loop_, UV_RUN_DEFAULT);  // the close callbacks
+  ensure(uv_loop_close(loop_) == 0, "a handle outlived its loop");
 }
 
 void Loop::flush() {

@@ -37,19 +37,22 @@ class Loop {
  public:
   /// Throws std::system_error where the process has no file descriptors left.
   Loop();
+  /// Lives on a loop that the caller runs. The caller must also flush() at the end of each turn.
+  explicit Loop(uv_loop_t& host);
   /// Everything that lives on the loop must be gone.
   ~Loop();
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
-  uv_loop_t* raw() { return &loop_; }
+  uv_loop_t* raw() { return loop_; }
   /// The monotonic clock, exact (not as of the start of the turn).
   static Instant now() { return {Duration(uv_hrtime())}; }
 
   /// Until stop().
-  void run() { uv_run(&loop_, UV_RUN_DEFAULT); }
-  void stop() { uv_stop(&loop_); }
+  void run() { uv_run(loop_, UV_RUN_DEFAULT); }
+  void stop() { uv_stop(loop_); }
 
+  void flush();
   void flush_later(Flushable& who) { dirty_.push_back(&who); }
   void forget(Flushable& who) {
     std::erase(dirty_, &who);
@@ -65,12 +68,11 @@ class Loop {
  private:
   static constexpr std::size_t read_buffer_bytes = 256 * 1024;
 
-  void flush();
-
-  uv_loop_t loop_{};
+  uv_loop_t own_{};
+  uv_loop_t* loop_ = &own_;
   OwnedHandle<uv_prepare_t> prepare_;
   std::vector<Flushable*> dirty_, flushing_;
-  std::unique_ptr<char[]> read_buffer_;
+  std::unique_ptr<char[]> read_buffer_ = std::make_unique_for_overwrite<char[]>(read_buffer_bytes);
   std::unique_ptr<Resolver> resolver_;
 };
 

@@ -189,6 +189,7 @@ void Driver::end_turn() {
   do {
     step_all();
     disk_.hand_over();
+    if (sites_) sites_->flush();
     if (!events_.empty()) continue;
     if (halted_) {
       clients_.on_shutdown();
@@ -220,6 +221,7 @@ void Driver::tick() {
   security_.tick();
   datagrams_.tick();
   links_.tick();
+  if (sites_) sites_->tick();
   if (users_.tick(now)) clients_.recheck();
   clients_.tick();
   wind_down();
@@ -271,6 +273,11 @@ void Driver::carry_out(port::BecameReady&) {
 
 void Driver::carry_out(port::Halt& effect) {
   if (!halted_) halted_ = std::move(effect);
+}
+
+void Driver::carry_out(port::SiteCall& effect) {
+  if (!sites_) sites_.emplace(loop_, *this, Random(system_random()));
+  sites_->start(std::move(effect));
 }
 
 void Driver::add_counters(port::StatsReply& reply) const {

@@ -21,6 +21,7 @@
 #include "runtime/net/peer_links.hpp"
 #include "runtime/process/allocator.hpp"
 #include "runtime/process/process.hpp"
+#include "runtime/sites/site_calls.hpp"
 
 namespace starling::runtime {
 
@@ -86,6 +87,7 @@ class Driver final : public EventSink {
   void carry_out(port::BecameReady&);
   void carry_out(port::Halt& effect);
   void carry_out(port::Notice& effect) { log_.notice(effect); }
+  void carry_out(port::SiteCall& effect);
   void add_counters(port::StatsReply& reply) const;
   std::vector<port::Metric> metrics() const;
 
@@ -122,6 +124,7 @@ class Driver final : public EventSink {
   Datagrams datagrams_;
   PeerLinks links_;
   Clients clients_;
+  std::optional<SiteCalls> sites_;  ///< from the first call on
   Housekeeping housekeeping_;
   Handle<uv_timer_t> ticking_;
   Handle<uv_timer_t> patience_;

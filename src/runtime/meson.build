@@ -11,6 +11,8 @@ runtime_settings = declare_dependency(link_with: runtime_settings_lib, include_d
 packets_lib = static_library('packets', 'net/packets.cpp', include_directories: src_include, dependencies: links)
 # Apart, because its header has names of the kernel's too.
 socket_calls_lib = static_library('socket_calls', 'net/socket_calls.cpp', include_directories: src_include, dependencies: [base, liburing])
+# Apart, because the client library's headers and the gateway's are both slow to compile.
+site_calls_lib = static_library('site_calls', 'sites/site_calls.cpp', 'sites/site_client.cpp', dependencies: [client, port, fmt])
 
 runtime_lib = static_library('runtime',
   'driver.cpp', 'housekeeping.cpp', 'launcher.cpp', 'serve.cpp', 'sibling.cpp',
@@ -31,7 +33,7 @@ runtime_lib = static_library('runtime',
   'process/allocator.cpp', 'process/descriptors.cpp', 'process/hang_up.cpp', 'process/memory_limit.cpp',
   'process/cgroups.cpp', 'process/process.cpp', 'process/processors.cpp', 'process/start_job.cpp',
   include_directories: src_include,
-  link_with: [packets_lib, socket_calls_lib],
+  link_with: [packets_lib, socket_calls_lib, site_calls_lib],
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
   dependencies: [runtime_settings, links, node, gateway, gateway_redis, security, os, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
 runtime = declare_dependency(link_with: runtime_lib, include_directories: src_include,

@@ -85,7 +85,8 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, c
                      .rate = settings.repair.rate_bytes,
                      .scrub_period = settings.scrub.period},
           .siblings = launch != nullptr ? launch->siblings(endpoints.peer.announced) : std::vector<Address>(),
-          .surplus = launch != nullptr && launch->layout.is_surplus(launch->number)};
+          .surplus = launch != nullptr && launch->layout.is_surplus(launch->number),
+          .link_suspend_after = settings.link.suspend_after};
 }
 
 /// Names a lack of inodes, which the system reports as a lack of space.

@@ -37,7 +37,7 @@ settings: {}
 # Serves Redis clients on port 6379, with TLS.
 redis: false
 
-# The Service for clients.
+# The Service for clients, and for linked sites: see docs/operate/sites.md.
 service:
   type: ClusterIP
   loadBalancerSourceRanges: []

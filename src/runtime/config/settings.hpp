@@ -105,6 +105,9 @@ struct Settings {
     std::uint64_t busy_rate_bytes = 16ULL << 20;
   } large_values;
   struct {
+    Duration suspend_after = 3h;
+  } link;
+  struct {
     GossipPace pace = GossipPace::lan;
     std::optional<Duration> probe_period;  ///< the profile's, unless said otherwise
     std::optional<Duration> probe_timeout;

@@ -350,6 +350,9 @@ std::vector<Key> healing_keys() {
           "large_values.busy_rate", SizeForm{1 << 20}, [](auto& s) -> auto& { return s.large_values.busy_rate_bytes; },
           "The bytes per second for large values while this node also serves small requests. A higher rate raises the "
           "latency of small requests."),
+      key(
+          "link.suspend_after", DurationForm{5s, year}, [](auto& s) -> auto& { return s.link.suspend_after; },
+          "A link or feed consumer that lags by this much is suspended, so that garbage no longer waits for it."),
   });
 }
 

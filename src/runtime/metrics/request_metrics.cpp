@@ -24,15 +24,17 @@ enum class RequestMetrics::Kind : std::uint8_t {
   item_query,
   item_count,
   item_watch,
+  feed,
   other,
+  link,  ///< another site's call, or a wait for a link
   idempotency_step,  ///< has no counters of its own
 };
 
 namespace {
 
-constexpr std::array<std::string_view, 12> kind_names{"get",        "put",        "delete",       "scan",
-                                                      "touch",      "atomic_get", "atomic_write", "atomic_watch",
-                                                      "item_query", "item_count", "item_watch",   "other"};
+constexpr std::array<std::string_view, 14> kind_names{
+    "get",          "put",        "delete",     "scan",       "touch", "atomic_get", "atomic_write",
+    "atomic_watch", "item_query", "item_count", "item_watch", "feed",  "other",      "link"};
 constexpr std::array<double, 8> sibling_bounds{0, 1, 2, 3, 5, 10, 30, 100};
 
 std::string name_of_outcome(std::size_t outcome) {
@@ -47,7 +49,9 @@ bool is_idempotency_record(const ring::Key& key) {
 
 RequestMetrics::RequestMetrics() : kinds_(kind_names.size()), siblings_(sibling_bounds) {}
 
-bool RequestMetrics::is_watch(Kind kind) { return kind == Kind::atomic_watch || kind == Kind::item_watch; }
+bool RequestMetrics::is_watch(Kind kind) {
+  return kind == Kind::atomic_watch || kind == Kind::item_watch || kind == Kind::feed || kind == Kind::link;
+}
 
 RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request) {
   if (const auto* get = std::get_if<port::GetRequest>(&request)) {
@@ -67,6 +71,9 @@ RequestMetrics::Kind RequestMetrics::kind_of(const port::ClientRequest& request)
     return query->shows == port::QueryRequest::Shows::count ? Kind::item_count : Kind::item_query;
   if (std::holds_alternative<port::ItemWatchRequest>(request)) return Kind::item_watch;
   if (std::holds_alternative<port::TouchRequest>(request)) return Kind::touch;
+  if (std::holds_alternative<port::FeedRequest>(request)) return Kind::feed;
+  if (std::holds_alternative<port::SiteRequest>(request) || std::holds_alternative<port::LinkWaitRequest>(request))
+    return Kind::link;
   return std::holds_alternative<port::ScanRequest>(request) ? Kind::scan : Kind::other;
 }
 
