@@ -13,6 +13,7 @@ import unittest
 
 import harness
 from lab.programs import SOURCE, execute, succeeds, version
+from lab.sites import Site
 from chart_values import Rendering  # noqa: F401
 from containers import network, story
 from containers.container import IMAGE, Container, Image, volume
@@ -196,6 +197,30 @@ class Changes(story.Story):
         self.assertEqual(self.members("release"), [version()] * 3)
         self.assertIn("max_hints = 12345", self.pod("db-0").container.run("kvnode", "--print-config"))
         self.release.run_backup_job()
+
+
+class Links(story.Story):
+    def test_both_directions_outlive_the_pod_at_the_links_address(self) -> None:
+        self.install()
+        port, login = next(harness.PORTS), self.root / "link.login"
+        outside = Site(self.root / "outside", size=1, secured=False, listen__insecure="true", **harness.UNHURRIED,
+                       cluster__partitions=self.ring()["partitions"])
+        self.addCleanup(outside.close)
+        node, = outside.members
+        node.stop()
+        node.client = str(network.PRIVATE[1]), port
+        node.settings["listen.client"] = outside_address = "%s:%d" % node.client
+        node.start("ready:")
+        login.write_text(self.kvcli("user", "add", "outside", "--role", "link", "-o", "-"))
+        outside.kvcli("link", "add", "chart", self.pod("db-1").host.endpoint(4701), "--link-login", login)
+        self.kvcli("link", "add", "outside", outside_address)
+
+        self.namespace.crash("db-1")
+        self.kvcli("put", "from the chart", "a")
+        outside.kvcli("put", "from outside", "b")
+        outside.wait()
+        self.assertEqual(self.kvcli("get", "from outside").strip(), "b")
+        self.assertEqual(outside.call("kv.get", "from the chart", {})[b"values"], [b"a"])
 
 
 class Mistakes(story.Story):

@@ -12,7 +12,7 @@ import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path += [str(ROOT / folder) for folder in ("tools/python", "src/python", "tests/released")]
-from crossings import restore_events, typescript  # noqa: E402, F401
+from crossings import links, restore_events, typescript  # noqa: E402, F401
 from crossings.cluster import Column  # noqa: E402
 from crossings.events import EVENTS, Unavailable  # noqa: E402
 from crossings.features import FEATURES  # noqa: E402
@@ -24,10 +24,10 @@ ISOLATED = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount"
 EXPECTED_FAILURES = {}
 
 
-def run_column(name, size):
+def run_column(name, features, size):
     """Returns the failure of each feature that failed, and the seconds taken."""
     began = time.monotonic()
-    column = Column(name, pathlib.Path(tempfile.mkdtemp(prefix=f"starling-{name}.")), FEATURES, size)
+    column = Column(name, pathlib.Path(tempfile.mkdtemp(prefix=f"starling-{name}.")), features, size)
     with column.cleanup:
         try:
             cluster = EVENTS[name](column)
@@ -41,7 +41,7 @@ def run_column(name, size):
             shutil.rmtree(column.root)
             raise
         except Exception:
-            column.failures = {feature.name: traceback.format_exc() for feature in FEATURES} | column.failures
+            column.failures = {feature.name: traceback.format_exc() for feature in features} | column.failures
     if any((feature, name) not in EXPECTED_FAILURES for feature in column.failures):
         print(f"{name}: data and logs are in {column.root}", flush=True)
     else:
@@ -49,10 +49,10 @@ def run_column(name, size):
     return column.failures, time.monotonic() - began
 
 
-def report(event, failures, seconds):
+def report(event, features, failures, seconds):
     """Prints each cell of a column, and returns how many are wrong."""
     wrong, printed = 0, set()
-    for feature in FEATURES:
+    for feature in features:
         failure, reason = failures.get(feature.name), EXPECTED_FAILURES.get((feature.name, event))
         if reason:
             verdict = f"expected failure: {reason}" if failure else "FAILED: it passes, but is expected to fail"
@@ -72,25 +72,27 @@ def main():
     parser.add_argument("events", nargs="*", metavar="EVENT", help=f"{', '.join(EVENTS)}; all by default")
     parser.add_argument("--without", action="append", default=[], choices=EVENTS, metavar="EVENT")
     parser.add_argument("--nodes", type=int, choices=(3, 4), default=3)
+    parser.add_argument("--linked", action="store_true", help="link each cluster with another site")
     parser.add_argument("--jobs", type=int, default=4, help="events that run at a time")
     options = parser.parse_args()
     if unknown := set(options.events) - set(EVENTS):
         parser.error(f"there is no event {', '.join(unknown)}")
     events = [event for event in options.events or EVENTS if event not in options.without]
+    features = [*FEATURES, links.LINKS] if options.linked else FEATURES
     wrong, skipped, failed = 0, [], []
     with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
-        columns = {event: pool.submit(run_column, event, options.nodes) for event in events}
+        columns = {event: pool.submit(run_column, event, features, options.nodes) for event in events}
         for event, column in columns.items():
             try:
                 if column.result()[0]:
                     failed.append(event)
                 else:
-                    wrong += report(event, *column.result())
+                    wrong += report(event, features, *column.result())
             except Unavailable as reason:
                 skipped.append(f"{event}, because {reason}")
     for event in failed:  # last, because the test runner shows only the end of the output
-        wrong += report(event, *columns[event].result())
-    print(f"{len(FEATURES) * (len(events) - len(skipped))} cells ran, {wrong} failed")
+        wrong += report(event, features, *columns[event].result())
+    print(f"{len(features) * (len(events) - len(skipped))} cells ran, {wrong} failed")
     if skipped:
         print(f"skipped: {'; '.join(skipped)}")
     return 1 if wrong else 77 if skipped else 0

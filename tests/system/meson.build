@@ -31,10 +31,10 @@ deep_system_test = {
 long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
 foreach priority, subjects : {
   '2': ['package', 'chaos', 'chaos_checked', 'library'],
-  '1': ['change_commands', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
+  '1': ['change_commands', 'chaos_sites', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
         'page_data', 'ring_change', 'security'],
   '0': ['access', 'addresses', 'applications', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption',
-        'backup_increments', 'backup_items', 'idempotency',
+        'backup_increments', 'backup_items', 'link_network', 'idempotency',
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
         'credentials', 'data_commands', 'data_model', 'develop_guides', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
         'http_data_model', 'http_v2', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
@@ -66,6 +66,8 @@ test('phpredis raises the refusal of a command that returns an array', python, a
 crossings = [files('crossings_test.py'), '--without', 'upgrade']
 test('system crossings of four nodes', python, args: [crossings, '--nodes', '4'], priority: 2, kwargs: long_system_test)
 test('system crossings', python, args: crossings, priority: 1, kwargs: deep_system_test)
+test('system crossings with a link', python, args: [crossings, '--linked'],
+  kwargs: deep_system_test + {'suite': ['released', 'prerelease']})
 
 # It measures latencies, so it has the machine for itself.
 test('system hostile clients', python, args: files('hostile_clients_test.py'), is_parallel: false,

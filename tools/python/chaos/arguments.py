@@ -8,6 +8,7 @@ Checked recipes:
     kvchaos members    joins, leaves, key rotation, backup and restore, with kills and partitions
     kvchaos upgrade    a rolling upgrade from --upgrade-from, with kills and partitions
     kvchaos zones      three zones, 20 ms apart: local reads, one round trip per write, and the loss of a zone
+    kvchaos sites      two linked clusters, 160 ms apart: a cut, the loss of a machine and of a site, and their return
     kvchaos soak       all faults but the upgrade and the loss of a zone, for 30 minutes
     kvchaos --attach ADDRESSES    no faults, on an existing cluster
     kvchaos check HISTORY         checks a saved history
@@ -25,6 +26,7 @@ Measuring recipes:
     kvchaos uploads    eight such values go in and out at once, beside small requests
     kvchaos peak       replicas are compared and a node joins, at 70 % of the highest rate
     kvchaos overload   two and ten times the capacity, with the disk, the CPU or the link as the --limit
+    kvchaos link       two sites, 160 ms apart: catching up with --keys, and the delay, bytes and CPU of a write
     kvchaos costs      what gets, puts, a scan, starts and a join take with --keys values of --bytes
     kvchaos expiry     3,000 new keys a second expire after 10 s; memory, disk use and p99 must stay flat for 10 minutes
     kvchaos atomic-expiry         the same with atomic keys
@@ -47,8 +49,9 @@ from lab.programs import version
 
 EXPIRING = ("expiry", "atomic-expiry")
 MEASURING = ("storm", "kills", "changes", "outage", "transfer", "backup", "deletes", "upload", "uploads", "peak",
-             "costs", "collection", "overload", *EXPIRING)
+             "costs", "collection", "overload", "link", *EXPIRING)
 MEASURING_DEFAULTS = {"keys": 100_000, "bytes": 100, "missed": 200_000, "time": 60, "size": 128, "seed": 1, "node": []}
+OWN_DEFAULTS = {**dict.fromkeys(EXPIRING, {"time": 600}), "link": {"bytes": 1024}}
 OF_EVERY_RUN = {"rate", "seed", "time", "dir", "keep"}
 OF_CHECKED_RUNS = OF_EVERY_RUN | {"workloads", "history", "report"}
 FLAGS = {
@@ -60,6 +63,8 @@ FLAGS = {
     **dict.fromkeys(EXPIRING, OF_EVERY_RUN - {"seed"} | {"bytes", "node"}),
     "collection": {"keys", "bytes", "node", "dir", "keep"},
     "overload": {"limit", "time", "node", "report", "dir", "keep"},
+    "sites": OF_EVERY_RUN | {"node"},
+    "link": OF_EVERY_RUN - {"seed"} | {"keys", "bytes", "node"},
 }
 
 
@@ -176,7 +181,7 @@ def parse() -> argparse.Namespace:
     if arguments.recipe is None and (arguments.attach or arguments.faults is not None):
         arguments.recipe = "quick"
     if arguments.recipe not in FLAGS:
-        parser.error(f"choose a recipe: {', '.join([*RECIPES, 'check', *MEASURING])}")
+        parser.error(f"choose a recipe: {', '.join([*RECIPES, 'sites', 'check', *MEASURING])}")
     mode = "--attach" if arguments.attach and arguments.recipe in ("quick", "soak") else arguments.recipe
     given = {name for name, value in vars(arguments).items() if value is not None and value is not False}
     if unused := given - FLAGS[mode] - {"recipe", "saved", "inside"}:
@@ -190,10 +195,12 @@ def parse() -> argparse.Namespace:
         parser.error("an upgrade needs --upgrade-from, the kvnode of an older release")
     if mode in RECIPES and (error := zones_error(arguments)):
         parser.error(error)
-    if mode in MEASURING:
-        defaults = MEASURING_DEFAULTS | ({"time": 600} if mode in EXPIRING else {})
+    if mode in (*MEASURING, "sites"):
+        defaults = MEASURING_DEFAULTS | OWN_DEFAULTS.get(mode, {})
         vars(arguments).update({name: value for name, value in defaults.items() if name not in given})
-    elif arguments.time == 0 or (arguments.rate is not None and arguments.rate < 1):
+    if mode in MEASURING:
+        return arguments
+    if arguments.time == 0 or (arguments.rate is not None and arguments.rate < 1):
         parser.error("--time and --rate must be positive")
     elif any(key.startswith("listen.") or key in ("node.name", "node.data_dir") for key, _ in arguments.node or ()):
         parser.error("--node cannot set listeners, names or directories: kvchaos chooses them for each node")

@@ -10,6 +10,7 @@ import sys
 import tempfile
 
 from chaos.arguments import MEASURING, parse, plan_of
+from chaos.plan import RECIPES
 from chaos.trial.verdict import EXIT_STATUS, judge
 from lab import sandbox
 from lab.programs import SOURCE, program
@@ -42,6 +43,10 @@ def run_inside(arguments: argparse.Namespace) -> int:
         from measure.recipes.run import run as measure
 
         return measure(arguments)
+    if arguments.recipe == "sites":
+        from chaos.sites.run import run as check_sites
+
+        return check_sites(arguments)
     from chaos.trial.run import run
 
     program("kvcheck")  # fail before the run if it is missing
@@ -63,9 +68,9 @@ def dispatch(arguments: argparse.Namespace) -> int:
         return check(arguments.saved, arguments.report)
     if arguments.inside:
         return run_inside(arguments)
-    checked = arguments.recipe not in MEASURING
-    return sandbox.supervise(arguments.dir, keep=arguments.keep, isolate=checked and not arguments.attach,
-                             finishes_early=checked)
+    has_history = arguments.recipe in RECIPES
+    isolate = (has_history and not arguments.attach) or arguments.recipe in ("sites", "link")
+    return sandbox.supervise(arguments.dir, keep=arguments.keep, isolate=isolate, finishes_early=has_history)
 
 
 def main() -> int:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from lab.cluster import Cluster
 from measure.load import load_keys
-from measure.recipes import capacity, collection, expiry, large, scenarios, under_load
+from measure.recipes import capacity, collection, expiry, large, link, scenarios, under_load
 
 
 class Recipe(NamedTuple):
@@ -41,6 +41,8 @@ def run(arguments: argparse.Namespace) -> int:
         from measure.recipes import overload
 
         return overload.run(arguments)
+    if arguments.recipe == "link":  # it has two clusters
+        return link.run(arguments)
     recipe = RECIPES[arguments.recipe]
     settings = scenarios.SETTINGS.get(arguments.recipe, {}) | dict(arguments.node)
     try:
