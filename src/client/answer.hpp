@@ -13,6 +13,7 @@
 #include "starling/backup.hpp"
 #include "starling/buckets.hpp"
 #include "starling/collection.hpp"
+#include "starling/links.hpp"
 #include "starling/users.hpp"
 
 /// Decodes results into the client's structs.
@@ -76,6 +77,10 @@ auto result_type(api::ReconcileReport&) -> results::ReconcileStep;
 auto result_type(api::StopVerdict&) -> results::StopVerdict;
 auto result_type(api::PolicyReport&) -> results::PolicyChange;
 auto result_type(api::BucketList&) -> results::BucketList;
+auto result_type(api::LinkAdded&) -> results::LinkAdded;
+auto result_type(api::LinkProgress&) -> results::LinkProgress;
+auto result_type(api::LinkComparison&) -> results::LinkComparison;
+auto result_type(api::Promoted&) -> results::Promoted;
 auto result_type(UsersAnswer&) -> results::Users;
 template <class T>
 auto result_type(std::vector<T>& items) -> results::Array<decltype(result_type(items.front()))>;

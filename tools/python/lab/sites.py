@@ -56,7 +56,7 @@ class DistantSite(Site):
     def __init__(self, directory: pathlib.Path, network: Network, numbers_from: int, **settings: Any):
         self.network, self.numbers_from = network, numbers_from
         self.uplink = f"from-{directory.name}"
-        super().__init__(directory, **{"gossip.profile": "lan", **settings})
+        super().__init__(directory, size=3, secured=True, **{"gossip.profile": "lan", **settings})
 
     def node(self, **settings: object) -> Node:
         number = self.numbers_from + next(self.numbers)
