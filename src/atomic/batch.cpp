@@ -4,6 +4,7 @@
 #include <functional>
 #include <span>
 
+#include "atomic/home_rules.hpp"
 #include "atomic/offload.hpp"
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
@@ -71,9 +72,12 @@ Register absent_register(std::uint64_t round, const port::View& view) {
 }
 
 /// Returns the lowest version for a new value. If all replicas may have lost the key's last writes, their versions are
-/// unknown, but lie below that of the present.
-std::uint64_t version_min(const port::View& view) {
-  return view.reincarnated || !view.ring.lineages().empty() ? initial_version(0, view.time) : 0;
+/// unknown, but lie below that of the present. So are those of a former home.
+std::uint64_t version_min(const BatchContext& context) {
+  const port::View& view = context.view;
+  const std::uint64_t lead_ms = version_lead_ms(context.key, view.ring);
+  if (lead_ms == 0 && !view.reincarnated && view.ring.lineages().empty()) return 0;
+  return initial_version(0, {.earliest = {view.time.earliest.unix_ms + lead_ms}});
 }
 
 bool clocks_differ(const ClusterTime& time) {
@@ -112,7 +116,7 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
   const std::uint64_t remembered_ms = std::min(std::max(age_of(list.forgotten_ms), cached_ms),
                                                std::max(age_of(state.receipts.since_ms), promises.remembered_ms()));
   // Every write of the last `remembered_ms` has its receipt in the register or at this majority.
-  if (operation.retry_age_ms.value_or(0) + (view.now - job.arrived) / 1ms < remembered_ms) return {};
+  if (job.age_ms(view.now) < remembered_ms) return {};
   if (clocks_differ(view.time))
     return fail(ErrorCode::in_doubt, std::string("its first attempt cannot be dated while ") + clocks_differ_message);
   return fail(ErrorCode::in_doubt, forgotten_retry_message);
@@ -132,11 +136,12 @@ Result<> check_capacity(const Register& state, const Operation& operation, const
 }
 
 /// Applies the job's operation, or the effect of its program.
-wire::AtomicResult apply(Register& state, Job& job, const Operation& effect, const port::View& view) {
+wire::AtomicResult apply(Register& state, Job& job, const Operation& effect, const BatchContext& context) {
+  const port::View& view = context.view;
   const Operation& operation = job.operation;
   job.is_in_state = changes(state, effect);
-  job.needs_space = job.is_in_state && effect.kind != Operation::Kind::remove;
-  auto receipt = change(state, effect, view.time, version_min(view));
+  job.needs_space = job.is_in_state && !effect.removes();
+  auto receipt = change(state, effect, view.time, version_min(context));
   if (!receipt) return result_of(state, operation, nullptr, view.time);
   receipt->fingerprint = job.fingerprint;
   receipt->session = state.retiring ? 0 : operation.session;
@@ -188,9 +193,17 @@ Result<wire::AtomicResult> run_program(Register& state, Job& job, BatchContext& 
   if (job.changed == true && (job.replies.empty() || job.replies.back() != output->replies))
     job.replies.push_back(output->replies);
   if (job.changed == true && output->script_time_us != 0) state.receipts.set_script_time(output->script_time_us);
-  wire::AtomicResult result = apply(state, job, redis::take_effect(*output), context.view);
+  wire::AtomicResult result = apply(state, job, redis::take_effect(*output), context);
   result.value = std::move(output->replies);
   return result;
+}
+
+/// A copy that may be older than the state is not applied. Its puller then reads the key again.
+Result<wire::AtomicResult> run_copy(Register& state, Job& job, const BatchContext& context) {
+  const port::View& view = context.view;
+  if (!view.time.latest) return fail(ErrorCode::not_ready, unknown_time().message);
+  if (may_be_overtaken(state, job.operation, job.age_ms(view.now), view.time)) return wire::AtomicResult{};
+  return apply(state, job, job.operation, context);
 }
 
 Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const Receipt& receipt,
@@ -209,8 +222,10 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& cont
   // At most once: a write with a receipt repeats its reply, and one without runs only after check_unapplied().
   const Receipt* earlier = find_receipt(state, job, context.promises);
   job.is_in_state = earlier != nullptr;
-  job.needs_space = job.is_in_state && operation.kind != Operation::Kind::remove;
+  job.needs_space = job.is_in_state && !operation.removes();
   job.changed.reset();
+  // Not even a receipt counts at a former home. Its proposal may be chosen only now, and never reach the new one.
+  if (!home_allows(context.key, operation, view.ring)) return std::unexpected(not_home(context.key, view.ring));
   const bool sets_deadline =
       is_write(operation) && !operation.has_program() && (operation.ttl_ms > 0U || operation.queue_ms != 0);
   auto possible = check_time(state, sets_deadline, view.time);
@@ -218,15 +233,19 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& cont
   if (possible && is_write(operation)) possible = check_unapplied(state, job, context);
   if (possible && is_write(operation)) possible = check_capacity(state, operation, view.time);
   if (!possible) return std::unexpected(std::move(possible.error()));
-  return operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, view);
+  if (operation.kind == Operation::Kind::copy) return run_copy(state, job, context);
+  return operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, context);
 }
 
 /// Brings the top of a row to the present, before any job runs.
-void update(Register& state, Ballot ballot, const port::View& view) {
+void update(Register& state, Ballot ballot, const BatchContext& context) {
+  const port::View& view = context.view;
   if (state.ballot.round == 0) state = absent_register(ballot.round, view);
   state.ballot = ballot;
   if (view.ring.policy().allows(ring::Feature::receipts)) state.retiring.reset();
-  expire(state, view.time, version_min(view));
+  // A former home must not pass a lock on.
+  if (!state.queue.empty() && !is_at_home(context.key, view.ring)) state.queue.clear();
+  expire(state, view.time, version_min(context));
 }
 
 }  // namespace
@@ -261,7 +280,7 @@ bool may_change(const Register& state, Batch& batch, BatchContext& context) {
 
 void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& context, bool is_steady) {
   const port::View& view = context.view;
-  update(state, ballot, view);
+  update(state, ballot, context);
   const bool sweeps = !state.value && !batch.empty() && batch.back().purpose == Purpose::sweep;
   if (state.retiring && context.promises.settled()) retire_receipts(state, sweeps ? 0 : receipts_kept);
 
@@ -272,8 +291,9 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& conte
     const std::uint64_t version_before = state.version;
     job.result = run_job(state, job, context);
     steps += job.steps;
-    expire(state, view.time, version_min(view));
-    ensure(state.version >= version_before, "a key's version only grows");
+    expire(state, view.time, version_min(context));
+    ensure(state.version >= version_before || job.operation.kind == Operation::Kind::copy,
+           "a key's version only grows at its home");
   }
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
   date_receipts(state.receipts, view.time, context.set_back_ms);
@@ -290,7 +310,7 @@ bool read_batch(Register state, Batch& batch, BatchContext& context) {
 
 Result<wire::AtomicResult> read_one(Register& state, Job& job, BatchContext& context) {
   ensure(!is_write(job.operation), "a write needs the receipts of a majority");
-  update(state, state.ballot, context.view);
+  update(state, state.ballot, context);
   return run_job(state, job, context);
 }
 

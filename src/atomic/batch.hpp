@@ -49,6 +49,8 @@ struct Job {
 
   /// Returns whether an earlier attempt may be in some proposal.
   bool is_retry() const { return is_write(operation) && (operation.retry_age_ms || proposals > 0); }
+  /// Returns the time since its first attempt.
+  std::uint64_t age_ms(Instant now) const { return operation.retry_age_ms.value_or(0) + (now - arrived) / 1ms; }
 };
 using Batch = std::list<Job>;
 

@@ -40,7 +40,8 @@ bool applies(const Register& state, const Operation& operation) {
     case Operation::Kind::program:
     case Operation::Kind::query:
     case Operation::Kind::prepare: return false;
-    case Operation::Kind::put: return true;
+    case Operation::Kind::put:
+    case Operation::Kind::copy: return true;
     case Operation::Kind::remove: return operation.if_value ? state.value == operation.value : state.value.has_value();
     case Operation::Kind::touch: return state.value.has_value();
     case Operation::Kind::add: return sum_of(state.value, operation.addend).has_value();
@@ -105,6 +106,21 @@ void remove_value(Register& state, const ClusterTime& time, std::uint64_t versio
   state.queue.erase(state.queue.begin());
 }
 
+/// Gives the register its home's state. The receipt dates the copy, also of a key that was absent already.
+Receipt store_copy(Register& state, const Operation& copy) {
+  ensure(state.queue.empty(), "values wait only at their home");
+  if (copy.removes()) {
+    state.value.reset();
+    state.type = {};
+    return {};
+  }
+  state.value = copy.value;
+  state.type = copy.type;
+  state.expires = copy.expires;
+  state.version = copy.version_min;
+  return {.version = state.version};
+}
+
 }  // namespace
 
 std::uint64_t fingerprint_of(const Operation& operation, Token key) {
@@ -144,6 +160,7 @@ bool overflows_queue(const Register& state, const Operation& operation, const Cl
 
 std::optional<Receipt> change(Register& state, const Operation& operation, const ClusterTime& time,
                               std::uint64_t version_min) {
+  if (operation.kind == Operation::Kind::copy) return store_copy(state, operation);
   if (withdraws(state, operation)) state.queue.erase(std::ranges::find(state.queue, operation.value, &Waiter::value));
   if (!applies(state, operation)) {
     if (waits(state, operation)) enqueue(state, operation, time);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "atomic/home_rules.hpp"
 #include "atomic/proposer.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
@@ -36,6 +37,8 @@ void send_result(const Job& job, wire::AtomicResult&& result, Step& step) {
 void Proposer::submit(const ring::Key& key, Job&& job, Step& step) {
   Instance* running = find(key);
   if (running != nullptr && is_of_sweep(job.purpose)) return;
+  if (!home_allows(key, job.operation, step.view.ring))  // saves a round; run_batch() checks again
+    return step.reply(job.from, wire::AtomicOutcome{job.request, not_home(key, step.view.ring)});
   job.bytes = bytes_of(key, job.operation);
   if (auto taken = budget_.take(job.bytes, step.out); !taken)
     return step.reply(job.from, wire::AtomicOutcome{job.request, taken.error()});

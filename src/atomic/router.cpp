@@ -54,6 +54,9 @@ bool is_final(const Operation& operation, const wire::AtomicResult& result) {
   return result.applied || (operation.if_version > 0U && (!result.found() || operation.if_version < result.version));
 }
 
+/// Returns whether every proposer would refuse the request alike.
+bool is_refused_by_all(ErrorCode code) { return code == ErrorCode::invalid || code == ErrorCode::not_home; }
+
 }  // namespace
 
 Result<> check_request(const port::AtomicRequest& request, const ring::Policy& policy) {
@@ -66,7 +69,7 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
                                                 wire::atomic_value_bytes_max, operation.value.size()));
   if (operation.ttl_ms > ring::ttl_ms_max)
     return fail(ErrorCode::invalid, fmt::format("ttl_ms is at most {}", ring::ttl_ms_max));
-  if (operation.version_min > wire::atomic_version_min_max)
+  if (operation.version_min > wire::atomic_version_min_max && operation.kind != Operation::Kind::copy)
     return fail(ErrorCode::invalid, fmt::format("a restored version is at most {}", wire::atomic_version_min_max));
   if (operation.retry_age_ms && operation.request_id == 0)
     return fail(ErrorCode::invalid, "a retry age needs the request_id of the first attempt");
@@ -227,10 +230,10 @@ void Router::on_failure(Route& route, Error error, Step& step) {
     route.proposer = route.take_slow_proposer();
     return;
   }
-  // A second proposer would only add to an overload, and refuse the same program.
+  // A second proposer would only add to an overload.
   const bool is_late = error.code == ErrorCode::timed_out ||
                        (route.in_doubt && route.deadline - step.view.now < *route.request.timeout / 8);
-  if (is_late || error.code == ErrorCode::overloaded || error.code == ErrorCode::invalid)
+  if (is_late || error.code == ErrorCode::overloaded || is_refused_by_all(error.code))
     return refuse(route, std::move(error), step);
   if (std::exchange(route.peeks, false)) return forward(route, step);
   route.tried.push_back(route.proposer);
@@ -292,7 +295,7 @@ void Router::refuse(const Route& route, Error error, Step& step) {
   } else if (error.code == ErrorCode::timed_out) {
     step.out.notice(port::NoticeKind::request_timed_out);
   } else if (error.code != ErrorCode::overloaded && error.code != ErrorCode::disk_full &&
-             error.code != ErrorCode::invalid) {
+             !is_refused_by_all(error.code)) {
     error.code = ErrorCode::unavailable;  // the fault is a replica's, not the client's or this node's
   }
   answer(route, port::Failure{std::move(error), {}}, step);

@@ -28,8 +28,9 @@ enum class ErrorCode {
   storage_failed = 15,     ///< an I/O error or corruption; the engine is poisoned
   connection_lost = 16,    ///< the other side is gone
   unauthenticated = 17,    ///< no valid login; for clients only, never sent between nodes
-  position_expired = 18,   ///< a watch must start again; likewise
+  position_expired = 18,   ///< a watch must start again
   condition_failed = 19,   ///< the key is not as the request expects; only over HTTP
+  not_home = 20,           ///< another site writes the bucket's atomic keys; nothing happened
 };
 
 /// The protocol's word for a code: "NOT_FOUND".

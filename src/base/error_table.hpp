@@ -39,6 +39,7 @@ inline ErrorMeaning meaning_of(ErrorCode code) {
     case unauthenticated: return {.name = "UNAUTHENTICATED", .http_status = 401};
     case position_expired: return {.name = "POSITION_EXPIRED", .http_status = 410};
     case condition_failed: return {.name = "CONDITION_FAILED", .http_status = 412};
+    case not_home: return {.name = "NOT_HOME", .http_status = 409};
     case disk_full: return {.name = "DISK_FULL", .http_status = 507, .elsewhere = true};
     case storage_failed:
       return {.name = "STORAGE_FAILED", .http_status = 500, .elsewhere = true, .may_have_happened = true};

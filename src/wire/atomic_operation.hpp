@@ -21,7 +21,9 @@ inline constexpr std::size_t atomic_queued_bytes_max = 256;
 struct AtomicOperation {
   /// `touch` gives an existing key a new deadline and version. `program` runs Redis commands (redis/program.hpp), and
   /// `query` those that only read. `prepare` has no result: it runs the first phase of a write that follows soon.
-  enum class Kind : std::uint8_t { get, put, remove, add, touch, program, query, prepare };  // as they travel
+  /// `copy` stores the state that the key has at another site: exactly `version_min`, which is 0 for an absent key. Its
+  /// `retry_age_ms` is the time since that state was requested.
+  enum class Kind : std::uint8_t { get, put, remove, add, touch, program, query, prepare, copy };  // as they travel
 
   Kind kind{};
   Bytes value{};  ///< put; or the program
@@ -49,7 +51,9 @@ struct AtomicOperation {
   bool wants_receipts{};  ///< get: fills AtomicResult::receipts
   Bytes receipts{};       ///< put: those that a backup has saved, to be added to the key's
   ValueType type{};       ///< put
+  std::uint64_t home{};   ///< copy: ring::Home::stamp() of its source
 
+  bool removes() const { return kind == Kind::remove || (kind == Kind::copy && version_min == 0); }
   bool may_write() const { return kind != Kind::get && kind != Kind::query && kind != Kind::prepare; }
   bool has_program() const { return kind == Kind::program || kind == Kind::query; }
 

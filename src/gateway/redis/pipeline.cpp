@@ -260,14 +260,15 @@ void Pipeline::on_replies(const Request& request, port::AtomicReply&& result) {
 
 void Pipeline::on_failure(const Request& request, const Error& error) {
   const bool in_doubt = meaning_of(error.code).may_have_happened;
+  const bool concerns_writes = error.code == ErrorCode::disk_full || error.code == ErrorCode::not_home;
   Slot* slot = request.first;
   for (std::size_t count = request.count; count > 0; --count, slot = slot->next_on_key) {
     const bool writes = slot->transaction.parts()[request.part].writes;
     --slot->running;
     if (writes && !in_doubt) --slot->possible_writes;
     // A transaction runs again if it has failed only for the company that it was in.
-    const bool is_innocent = (error.code == ErrorCode::disk_full && request.writes > 0 && !writes) ||
-                             (is_own_fault(error) && slot != request.first);
+    const bool is_innocent =
+        (concerns_writes && request.writes > 0 && !writes) || (is_own_fault(error) && slot != request.first);
     if (is_innocent)
       slots_.retry(*slot);
     else

@@ -37,6 +37,7 @@ ERROR_KINDS = {
     "UNAUTHENTICATED": ErrorKind(18, advice="check the login file, which login= or STARLING_LOGIN names"),
     "POSITION_EXPIRED": ErrorKind(19, advice="follow() and mirror() start again by themselves"),
     "CONDITION_FAILED": ErrorKind(20),
+    "NOT_HOME": ErrorKind(21),
 }
 _UNKNOWN = ErrorKind(0)
 

@@ -49,6 +49,7 @@ Bytes error(const Error& fault) {
     case ErrorCode::malformed: return error("ERR", fault.message);
     case ErrorCode::denied: return error("NOPERM", fault.message);
     case ErrorCode::unauthenticated: return error("NOAUTH", fault.message);
+    case ErrorCode::not_home: return error("READONLY", fault.message);
     case ErrorCode::overloaded:
       return error(name_of(fault.code), fault.message + " (wait " + std::to_string(retry_after_ms(fault)) + " ms)");
     default: return error(name_of(fault.code), fault.message);

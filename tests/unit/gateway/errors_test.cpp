@@ -91,7 +91,7 @@ TEST_CASE("docs/reference/errors.md lists the errors as clients are told them") 
     cells >> bar >> number >> bar >> name >> bar >> retryable;
     if (bar != "|" || number != std::to_string(code + 1) || !name.starts_with('`')) continue;
     CAPTURE(line);
-    REQUIRE(code <= static_cast<int>(ErrorCode::condition_failed));
+    REQUIRE(code <= static_cast<int>(ErrorCode::not_home));
     client.call(1, "kv.get", array("k"));
     CHECK(client.answer_with(port::Failure{.error = {ErrorCode(code), ""}, .acked = {}}) ==
           R"([1,1,{"code":)" + number + R"(,"name":")" + name.substr(1, name.size() - 2) +
@@ -99,7 +99,7 @@ TEST_CASE("docs/reference/errors.md lists the errors as clients are told them") 
               (name == "`OVERLOADED`" ? R"(,"retry_after_ms":100)" : "") + "},null]");
     ++code;
   }
-  CHECK(code == static_cast<int>(ErrorCode::condition_failed) + 1);
+  CHECK(code == static_cast<int>(ErrorCode::not_home) + 1);
 }
 
 TEST_CASE("unknown methods are unsupported") {

@@ -131,6 +131,8 @@ TEST_CASE_FIXTURE(Pipelines, "a failed write stops the writes behind it, but no 
       CHECK(replies.ends_with("has failed $1 1"));
     }
   CHECK(ordered("GET data\nSET data 1\nGET data") == "$-1 -DISK_FULL injected $-1");
+  fail_writes_of("data", ErrorCode::not_home);
+  CHECK(ordered("GET data\nSET data 1\nGET data") == "$-1 -READONLY injected $-1");
 }
 
 TEST_CASE_FIXTURE(Pipelines, "a read that fails with a write does not report the write's error as its own") {

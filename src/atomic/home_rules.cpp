@@ -1,0 +1,55 @@
+#include "atomic/home_rules.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+
+#include "base/ensure.hpp"
+#include "base/planted.hpp"
+#include "base/printable.hpp"
+
+namespace starling::atomic {
+
+bool home_allows(const ring::Key& key, const Operation& operation, const ring::Ring& ring) {
+  if (operation.kind != Operation::Kind::copy)
+    return !is_write(operation) || is_at_home(key, ring) || planted(Bug::copy_site_writes);
+  const ring::Home& home = ring.policy().sites.homes.of(key.bucket());
+  return home.site && home.site != ring.cluster() && home.stamp() == operation.home;
+}
+
+Error not_home(const ring::Key& key, const ring::Ring& ring) {
+  const ring::Sites& sites = ring.policy().sites;
+  const ClusterId site = sites.homes.of(key.bucket()).site;
+  const std::string keys = key.bucket().empty()
+                               ? "the atomic keys of the default bucket"
+                               : fmt::format("the atomic keys of bucket '{}'", printable(key.bucket()));
+  if (is_at_home(key, ring)) return {ErrorCode::not_home, keys + " have their home here, and take no copies"};
+  if (site == ring.cluster())
+    return {ErrorCode::not_home, keys +
+                                     " are moving to another site: write there in a moment. If the move was "
+                                     "interrupted, run 'kvcli link promote' at the site that shall be their home"};
+  return {ErrorCode::not_home,
+          fmt::format("{} have their home at site {}: write there, or move the home here with 'kvcli link promote'",
+                      keys, sites.name_of(site))};
+}
+
+std::uint64_t version_lead_ms(const ring::Key& key, const ring::Ring& ring) {
+  constexpr std::uint64_t lead_per_term_ms = 3'600'000;
+  const ring::Homes& homes = ring.policy().sites.homes;
+  if (homes.others.term == 0 || planted(Bug::version_ignores_term)) return 0;
+  return (homes.of(key.bucket()).term - 1) * lead_per_term_ms;
+}
+
+bool may_be_overtaken(const Register& state, const Operation& copy, std::uint64_t age_ms, const ClusterTime& time) {
+  ensure(time.latest.has_value(), "receipts are dated by the cluster's time");
+  // Versions order two values. An absent key has no version, so only the time orders it against a value.
+  const bool is_no_older = state.value ? copy.version_min >= state.version : copy.removes();
+  if (is_no_older || planted(Bug::late_copy_applied)) return false;
+  // A state that was stored before the request was also read before it. A puller's session orders its own copies.
+  return std::ranges::any_of(state.receipts.sessions.entries, [&](const Receipt& receipt) {
+    return receipt.session != copy.session && receipt.applied_ms + age_ms >= time.latest->unix_ms;
+  });
+}
+
+}  // namespace starling::atomic

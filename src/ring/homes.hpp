@@ -1,0 +1,69 @@
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "base/byte_stream.hpp"
+#include "base/error.hpp"
+#include "base/ids.hpp"
+
+/// Which of several linked sites may write a bucket's atomic keys and items (docs/internals/atomic.md#homes).
+namespace starling::ring {
+
+inline constexpr std::size_t buckets_with_homes_max = 1000;
+/// Each term raises the versions of atomic keys, which must stay below 2^53.
+inline constexpr std::uint64_t home_term_max = 1'000'000;
+
+/// One site's claim to a bucket. Of two claims, the greater holds.
+struct Home {
+  std::uint64_t term{};  ///< grows with each move
+  ClusterId site{};      ///< zero in a cluster that is not linked
+  bool moving{};         ///< the site has stopped writing, so that another can take over
+
+  /// Returns whether the cluster `self` takes writes.
+  bool is_open_at(ClusterId self) const { return site == ClusterId() || (site == self && !moving); }
+  /// Returns a hash of term and site.
+  std::uint64_t stamp() const;
+  friend auto operator<=>(const Home&, const Home&) = default;
+};
+
+/// The home of every bucket.
+struct Homes {
+  Home others{};                                 ///< of the buckets without an entry
+  std::map<Bytes, Home, std::less<>> buckets{};  ///< none equals `others`
+
+  const Home& of(BytesView bucket) const {
+    const auto found = buckets.find(bucket);
+    return found == buckets.end() ? others : found->second;
+  }
+  void set(const Bytes& bucket, Home home);
+  /// Returns whether these homes were agreed with another site.
+  bool is_shared() const { return others.site != ClusterId(); }
+  bool has_home_at(ClusterId site) const;
+  std::uint64_t highest_term() const;
+  friend bool operator==(const Homes&, const Homes&) = default;
+};
+
+/// Returns the greater claim for each bucket. Sites that merge each other's homes in any order end up equal.
+Homes merged(const Homes& a, const Homes& b);
+/// Returns the homes of the cluster `self` once it has no other site: it writes every bucket, and versions still grow.
+Homes detached(const Homes& homes, ClusterId self);
+
+struct HomesChange {
+  Homes homes{};                    ///< are merged into the present ones
+  std::optional<Homes> expected{};  ///< the present ones, if the change depends on them
+};
+/// Returns the changed homes. Fails with `unavailable` if they are not as expected, unless they have the change
+/// already, and like check_homes().
+Result<Homes> apply(const Homes& homes, const HomesChange& change);
+/// Fails with `invalid` if the homes break an invariant or a limit.
+Result<> check_homes(const Homes& homes);
+
+/// Returns canonical bytes. decode_homes() accepts only these, and only if they pass check_homes().
+Bytes encode(const Homes& homes);
+Result<Homes> decode_homes(BytesView bytes);
+
+}  // namespace starling::ring
