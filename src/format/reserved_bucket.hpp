@@ -23,6 +23,8 @@ inline constexpr BytesView atomic_item_prefix = "t";
 inline constexpr BytesView idempotency_prefix = "k";
 inline constexpr BytesView write_record_prefix = "kw";
 inline constexpr BytesView delete_record_prefix = "kd";
+/// Precedes the positions up to which a link has copied atomic keys.
+inline constexpr BytesView copy_position_prefix = "p";
 
 /// The size of every chunk of a value but the last.
 inline constexpr std::size_t chunk_bytes = 256 * 1024;

@@ -1,0 +1,250 @@
+#include "sites/homes/copier.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "sites/homes/exchange.hpp"
+
+namespace starling::sites::homes {
+
+namespace {
+
+/// Also the time that an idle partition takes to learn that it is up to date, as a promotion needs to.
+constexpr Duration change_wait = 1s;
+constexpr Duration round_interval = 50ms;
+constexpr Duration failure_pause = 500ms;
+constexpr Duration save_interval = 5s;
+/// Replies are sized for rounds of about this length. A register refuses a copy that is older than a minute.
+constexpr Duration round_target = 2s;
+constexpr std::uint32_t reply_bytes_max = 4 * 1024 * 1024;
+constexpr std::size_t copy_writes_max = 128;
+constexpr std::size_t loads_max = 32;
+/// A change of the ring or of the puller fails a few rounds.
+constexpr std::uint32_t reported_failures_min = 5;
+constexpr QuorumLevel position_level{QuorumLevel::Kind::quorum};
+
+std::uint64_t history_of(const ring::Ring& ring) {
+  return ring.lineages().empty() ? ring.cluster().value
+                                 : hash_words(ring.cluster().value, ring.lineages().back().value);
+}
+
+}  // namespace
+
+void Copier::poll(Assignment assignment) {
+  assignment_ = std::move(assignment);
+  follow_ring();
+  load_positions();
+  for (const auto& [id, partition] : partitions_) save_position(partition);
+  exchange();
+  read();
+}
+
+std::vector<wire::Copied> Copier::progress() {
+  follow_ring();
+  std::vector<wire::Copied> copied;
+  for (const auto& [id, partition] : partitions_)
+    if (partition->position) copied.push_back({id, partition->position->time_ms, partition->epoch});
+  return copied;
+}
+
+std::uint64_t Copier::copied_ms(PartitionId partition) const {
+  if (selection_.empty()) return exchanged_ms_;
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end() || !found->second->position) return 0;
+  return std::min(exchanged_ms_, found->second->position->time_ms);
+}
+
+std::optional<Error> Copier::problem() const {
+  for (const auto& [id, partition] : partitions_)
+    if (partition->failures >= reported_failures_min)
+      return Error{partition->error.code, "atomic keys are not copied: " + partition->error.message};
+  return exchange_error_;
+}
+
+void Copier::resync(std::optional<PartitionId> only) {
+  for (auto& [id, partition] : partitions_)
+    if (!only || only == id)
+      partition = std::make_shared<Partition>(Partition{.id = id, .position = CopyPosition(), .is_unsaved = true});
+}
+
+void Copier::follow_ring() {
+  Selection selection(own_homes(runner_), assignment_.source.id);
+  const std::uint64_t history = history_of(runner_.ring());
+  auto before = std::exchange(partitions_, {});
+  if (history != history_ || !selection.is_within(selection_)) before.clear();
+  const bool has_new_scope = selection != selection_;
+  selection_ = std::move(selection);
+  history_ = history;
+  if (selection_.empty()) return;
+  for (const PartitionId id : assignment_.partitions) {
+    const PartitionPtr kept = before[id];
+    if (kept && has_new_scope) kept->is_unsaved = true;
+    partitions_[id] = kept ? kept : std::make_shared<Partition>(Partition{id});
+  }
+}
+
+void Copier::exchange() {
+  if (!assignment_.running || std::exchange(is_exchanging_, true)) return;
+  exchange_homes(runner_, assignment_.source, [this, self = shared_from_this()](Result<SourceHomes> theirs) {
+    is_exchanging_ = false;
+    exchange_error_ = theirs ? std::nullopt : std::optional(theirs.error());
+    follow_ring();
+    if (theirs) exchanged_ms_ = theirs->time_ms;
+  });
+}
+
+const ring::Key& Copier::row_of(Partition& partition) const {
+  if (partition.row.bytes.empty()) partition.row = position_key(runner_.ring(), assignment_.source.id, partition.id);
+  return partition.row;
+}
+
+void Copier::load_positions() {
+  for (const auto& entry : partitions_) {
+    const PartitionPtr& partition = entry.second;
+    if (loads_ == loads_max) return;
+    if (partition->position || partition->uses_row || runner_.now() < partition->read_at) continue;
+    partition->uses_row = true;
+    ++loads_;
+    const port::GetRequest get{row_of(*partition), position_level, {}};
+    runner_.request<port::GetReply>(get, [this, self = shared_from_this(), partition](Result<port::GetReply> row) {
+      partition->uses_row = false;
+      --loads_;
+      if (row)
+        partition->position = decode_position(row->values.empty() ? Bytes() : row->values.front(), scope());
+      else
+        on_failure(*partition, row.error());
+      load_positions();
+      if (loads_ == 0) read();
+    });
+  }
+}
+
+void Copier::save_position(const PartitionPtr& partition) {
+  if (!partition->is_unsaved || !partition->position || partition->uses_row || runner_.now() < partition->save_at)
+    return;
+  partition->uses_row = true;
+  partition->is_unsaved = false;
+  partition->save_at = runner_.now() + save_interval;
+  const port::PutRequest put{.key = row_of(*partition),
+                             .value = encode_position(*partition->position, scope()),
+                             .context = {},
+                             .w = position_level,
+                             .timeout = {},
+                             .ttl_ms = 0,
+                             .replace = true};
+  runner_.request<port::PutReply>(put, [partition](const Result<port::PutReply>& saved) {
+    partition->uses_row = false;
+    partition->is_unsaved |= !saved;
+  });
+}
+
+/// A replica that was away may hold a failed proposal, or may have been copying older states as a second puller.
+bool Copier::needs_comparison(const Partition& partition) const {
+  const auto is_reachable = [this](NodeId node) { return runner_.view().peers.reachable(node); };
+  return partition.position->missed_replica && partition.position->compared_to.empty() &&
+         runner_.now() >= partition.compare_at &&
+         std::ranges::all_of(runner_.ring().preference_list(partition.id), is_reachable);
+}
+
+void Copier::read() {
+  if (!assignment_.running || open_parts_ > 0) return;
+  std::vector<PartitionPtr> asked;
+  for (const auto& [id, partition] : partitions_) {
+    if (!partition->position || runner_.now() < partition->read_at) continue;
+    if (needs_comparison(*partition)) {
+      partition->position = CopyPosition{.time_ms = partition->position->time_ms};
+      partition->compare_pause *= 2;
+    }
+    asked.push_back(partition);
+  }
+  if (asked.empty()) return;
+  // The first partitions of a request have priority, so they take turns.
+  std::ranges::rotate(asked, asked.begin() + static_cast<std::ptrdiff_t>(++rounds_ % asked.size()));
+  wire::SiteChanges request{{}, selection_.filter(), reply_bytes_, change_wait};
+  for (const PartitionPtr& partition : asked) request.partitions.push_back({partition->id, partition->position->feed});
+
+  open_parts_ = 1;
+  round_began_ = runner_.now();
+  is_behind_ = false;
+  const Source& source = assignment_.source;
+  runner_.call({source.endpoint, change_wait}, source.id, std::move(request),
+               std::bind_front(&Copier::on_reply, shared_from_this(), asked,
+                               PageContext{selection_, round_began_, session_, rounds_}));
+}
+
+void Copier::on_reply(const std::vector<PartitionPtr>& asked, PageContext context,
+                      Result<wire::SiteChangesReply> reply) {
+  if (!reply) {
+    for (const PartitionPtr& partition : asked) on_failure(*partition, reply.error());
+    return end_part();
+  }
+  std::map<PartitionId, wire::PartitionChanges> pages;
+  std::size_t filled_pages = 0;
+  for (wire::PartitionChanges& page : reply->partitions) {
+    filled_pages += page.changes.empty() ? 0 : 1;
+    pages.emplace(page.partition, std::move(page));
+  }
+  context.writes_max = 1 + copy_writes_max / std::max<std::size_t>(filled_pages, 1);
+  const auto shared = std::make_shared<const PageContext>(std::move(context));
+  for (const PartitionPtr& partition : asked) {
+    const auto current = partitions_.find(partition->id);
+    if (!assignment_.running || current == partitions_.end() || current->second != partition) continue;
+    apply(partition, std::move(pages[partition->id]), {partition->id, reply->time_ms, reply->epoch}, shared);
+  }
+  end_part();
+}
+
+void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, wire::Copied reached,
+                   const std::shared_ptr<const PageContext>& context) {
+  CopyPosition next = *partition->position;
+  if (page.error) {
+    if (page.error->code == ErrorCode::position_expired) partition->position = CopyPosition{.time_ms = next.time_ms};
+    return on_failure(*partition, *page.error);
+  }
+  is_behind_ |= page.behind;
+  if (page.behind && page.position.empty()) return;  // it has not had its turn
+  if (!page.position.empty()) next.feed = std::move(page.position);
+  if (page.first_pass) next.compared_to = page.reached;
+  if (!page.behind) next.time_ms = reached.time_ms;
+  const Epoch epoch = page.behind ? partition->epoch : reached.epoch;
+  const bool ends_comparison = page.first_pass && page.reached.empty();
+  // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to
+  // rest.
+  const bool is_worth_saving = page.first_pass || !page.changes.empty();
+
+  const auto on_written = [=, this, self = shared_from_this()](Result<PageWritten> written) {
+    if (!written) {
+      on_failure(*partition, written.error());
+      return end_part();
+    }
+    partition->position = next;
+    partition->position->missed_replica |= written->missed_replica;
+    partition->epoch = epoch;
+    partition->is_unsaved |= is_worth_saving;
+    partition->failures = 0;
+    if (ends_comparison) {
+      partition->compare_at = runner_.now() + partition->compare_pause;
+      runner_.out().notice(port::NoticeKind::copies_compared);
+    }
+    end_part();
+  };
+  ++open_parts_;
+  write_page(runner_, context, std::move(page), partition->position->compared_to, on_written);
+}
+
+void Copier::on_failure(Partition& partition, Error error) {
+  partition.error = std::move(error);
+  ++partition.failures;
+  partition.read_at = runner_.now() + failure_pause;
+}
+
+void Copier::end_part() {
+  ensure(open_parts_ > 0, "each part of a round ends once");
+  if (--open_parts_ > 0) return;
+  const Duration length = runner_.now() - round_began_;
+  if (length > 2 * round_target) reply_bytes_ = std::max(reply_bytes_ / 2, reply_bytes_min);
+  if (length < round_target && is_behind_) reply_bytes_ = std::min(reply_bytes_ * 2, reply_bytes_max);
+  runner_.after(std::max(round_interval - length, Duration()), std::bind_front(&Copier::read, shared_from_this()));
+}
+
+}  // namespace starling::sites::homes

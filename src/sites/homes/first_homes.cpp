@@ -1,0 +1,144 @@
+#include "sites/homes/first_homes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/printable.hpp"
+#include "sites/homes/ask_members.hpp"
+#include "sites/homes/exchange.hpp"
+
+namespace starling::sites::homes {
+
+namespace {
+
+using OnBuckets = feed::Callback<wire::AtomicBucketsReply>;
+
+void list_stored_buckets(feed::Runner& runner, const OnBuckets& then) {
+  const auto on_measured = [then](Result<storage::MeasureBucketsAnswer> measured) {
+    if (!measured) return then(std::unexpected(measured.error()));
+    wire::AtomicBucketsReply reply;
+    for (const storage::BucketSize& size : measured->buckets)
+      if (size.atomic) reply.buckets.push_back(size.bucket);
+    then(std::move(reply));
+  };
+  // No range is excluded, because its estimated share could hide a bucket with few keys.
+  runner.store<storage::MeasureBucketsAnswer>(storage::MeasureBuckets{}, on_measured);
+}
+
+void list_atomic_buckets(feed::Runner& runner, const OnBuckets& then) {
+  ask_members(runner, wire::AtomicBuckets{}, [&runner, then](const auto& replies) {
+    for (std::uint16_t partition = 0; partition < runner.ring().partitions(); ++partition) {
+      const auto replicas = runner.ring().preference_list({partition});
+      if (2 * std::ranges::count_if(replicas, [&](NodeId node) { return replies.contains(node); }) <=
+          std::ssize(replicas))
+        return then(fail(ErrorCode::unavailable,
+                         "too few nodes answer to tell which buckets have atomic keys: check "
+                         "'kvcli status' at both sites"));
+    }
+    std::set<Bytes> buckets;
+    for (const auto& [node, reply] : replies) buckets.insert(reply.buckets.begin(), reply.buckets.end());
+    then(wire::AtomicBucketsReply{{buckets.begin(), buckets.end()}});
+  });
+}
+
+/// Returns the callback that completes the claims with their buckets.
+OnBuckets claiming(ClusterId site, const ring::Homes& homes, const feed::Callback<Claims>& then) {
+  return [=](Result<wire::AtomicBucketsReply> listed) {
+    if (!listed) return then(std::unexpected(listed.error()));
+    then(Claims{site, homes, {listed->buckets.begin(), listed->buckets.end()}});
+  };
+}
+
+void ask_claims(feed::Runner& runner, const Source& source, const feed::Callback<Claims>& then) {
+  constexpr Duration members_wait = 10s;
+  call_homes(runner, source, {.adds_link = true}, [=, &runner](Result<SourceHomes> theirs) {
+    if (!theirs) return then(std::unexpected(theirs.error()));
+    runner.call({.endpoint = source.endpoint, .wait = members_wait}, source.id, wire::AtomicBuckets{},
+                claiming(source.id, theirs->homes, then));
+  });
+}
+
+std::unexpected<Error> contested(const std::vector<Bytes>& buckets, std::string_view link_name) {
+  std::string names = buckets[0].empty() ? "the default bucket" : fmt::format("bucket '{}'", printable(buckets[0]));
+  if (buckets.size() > 1) names += fmt::format(" and {} more", buckets.size() - 1);
+  return fail(
+      ErrorCode::invalid,
+      fmt::format("both sites have atomic keys in {}, and only one can be their home: choose it with '--home {}' "
+                  "or '--home {}'. The other site's atomic keys in such buckets are replaced",
+                  names, link_name, ring::own_site_name));
+}
+
+}  // namespace
+
+Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<ClusterId> chosen,
+                                 std::string_view link_name) {
+  // Where no data decides, a new site follows the one that is linked already, and a first link follows its source.
+  const Claims* preferred = !sink.homes.is_shared() ? &source : !source.homes.is_shared() ? &sink : nullptr;
+  const Claims* operators_choice = chosen == sink.site ? &sink : chosen ? &source : nullptr;
+  if (operators_choice != nullptr && !sink.homes.is_shared() && !source.homes.is_shared()) preferred = operators_choice;
+
+  std::set<Bytes> buckets;
+  for (Claims* end : {&sink, &source}) {
+    if (!end->homes.is_shared()) end->homes.others.site = end->site;
+    buckets.insert(end->buckets.begin(), end->buckets.end());
+    for (const auto& [bucket, home] : end->homes.buckets) buckets.insert(bucket);
+  }
+  const std::uint64_t next_term = std::max(sink.homes.highest_term(), source.homes.highest_term()) + 1;
+  const auto settle = [&](ring::Home at_sink, ring::Home at_source, const Claims* winner) {
+    const ring::Home greater = std::max(at_sink, at_source);
+    const ClusterId site = winner == nullptr ? greater.site : winner == &sink ? at_sink.site : at_source.site;
+    return greater.site == site && greater.term != 0 ? greater : ring::Home{next_term, site};
+  };
+
+  ring::Homes homes{settle(sink.homes.others, source.homes.others, preferred)};
+  std::vector<Bytes> at_both;
+  for (const Bytes& bucket : buckets) {
+    const ring::Home at_sink = sink.homes.of(bucket), at_source = source.homes.of(bucket);
+    const bool sink_has_keys = sink.buckets.contains(bucket), source_has_keys = source.buckets.contains(bucket);
+    const Claims* winner = sink_has_keys ? &sink : source_has_keys ? &source : preferred;
+    if (sink_has_keys && source_has_keys && at_sink.site != at_source.site) {
+      at_both.push_back(bucket);
+      winner = operators_choice;
+    }
+    homes.set(bucket, settle(at_sink, at_source, winner));
+  }
+  if (!chosen && !at_both.empty()) return contested(at_both, link_name);
+  if (auto checked = ring::check_homes(homes); !checked) return std::unexpected(checked.error());
+  if (chosen && at_both.empty() && !homes.has_home_at(*chosen))
+    return fail(ErrorCode::invalid,
+                "every bucket has its home already: leave out --home, and use 'kvcli link promote'");
+  return homes;
+}
+
+void plan_homes(feed::Runner& runner, const Source& source, std::optional<ClusterId> chosen,
+                feed::Callback<ring::Homes> then) {
+  ask_claims(runner, source, [=, &runner](Result<Claims> theirs) {
+    if (!theirs) return then(std::unexpected(theirs.error()));
+    const auto choose = [=](Result<Claims> own) {
+      if (!own) return then(std::unexpected(own.error()));
+      then(choose_homes(*own, *theirs, chosen, source.name));
+    };
+    list_atomic_buckets(runner, claiming(runner.ring().cluster(), own_homes(runner), choose));
+  });
+}
+
+void agree_homes(feed::Runner& runner, const Source& source, const ring::Homes& planned,
+                 feed::Callback<ring::Homes> then) {
+  call_homes(runner, source, {.homes = ring::encode(planned), .adds_link = true}, [then](Result<SourceHomes> agreed) {
+    if (!agreed) return then(std::unexpected(agreed.error()));
+    then(std::move(agreed->homes));
+  });
+}
+
+void serve_atomic_buckets(feed::Feed& feed) {
+  feed::Runner& runner = feed.runner();
+  runner.serve<wire::AtomicBuckets>(
+      [&runner](NodeId, wire::AtomicBuckets, const OnBuckets& then) { list_stored_buckets(runner, then); });
+  feed.serve_sites<wire::AtomicBuckets>([&runner](const feed::Caller&, wire::AtomicBuckets, const OnBuckets& then) {
+    list_atomic_buckets(runner, then);
+  });
+}
+
+}  // namespace starling::sites::homes

@@ -1,0 +1,270 @@
+#include "sites/homes/promotion.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/planted.hpp"
+#include "sites/homes/ask_members.hpp"
+#include "sites/homes/exchange.hpp"
+
+namespace starling::sites::homes {
+
+namespace {
+
+constexpr Duration promotion_timeout = 60s;
+/// A home that has not answered within this time counts as unreachable.
+constexpr Duration contact_timeout = 5s;
+constexpr Duration progress_interval = 100ms;
+constexpr Duration handover_pause = 500ms;
+
+/// Returns the homes after `change` has replaced those of the listed buckets that are at `site`. No list means all.
+ring::Homes with_changed(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId site,
+                         const std::function<ring::Home(ring::Home)>& change) {
+  const auto changed = [&](ring::Home home) { return home.site == site ? change(home) : home; };
+  ring::Homes result{buckets.empty() ? changed(homes.others) : homes.others};
+  for (const auto& [bucket, home] : homes.buckets) result.set(bucket, buckets.empty() ? changed(home) : home);
+  for (const Bytes& bucket : buckets) result.set(bucket, changed(homes.of(bucket)));
+  return result;
+}
+
+ring::Homes with_stopped(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId site) {
+  return with_changed(homes, buckets, site, [](ring::Home home) { return ring::Home{home.term, home.site, true}; });
+}
+
+ring::Homes with_moved(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId from, ClusterId to) {
+  const ring::Home next{homes.highest_term() + 1, to};
+  return with_changed(homes, buckets, from, [&](ring::Home home) { return home.is_open_at(to) ? home : next; });
+}
+
+/// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached.
+void ask_progress(feed::Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then) {
+  ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
+    std::vector<wire::Copied> best(runner.ring().partitions());
+    for (const auto& [node, reply] : replies)
+      for (const wire::Copied& copied : reply.partitions)
+        if (const std::size_t at = copied.partition.value; at < best.size() && copied.time_ms > best[at].time_ms)
+          best[at] = copied;
+    then({{},
+          std::ranges::min(best, {}, &wire::Copied::time_ms).time_ms,
+          std::ranges::min(best, {}, &wire::Copied::epoch).epoch});
+  });
+}
+
+/// A move without loss: the home stops, the copies catch up, and the home names its successor. Both changes are
+/// conditional and made at the old home, so of two competing moves, or a move and its cancellation, only one succeeds.
+class Handover : public std::enable_shared_from_this<Handover> {
+ public:
+  /// `then` gets the homes that this site may adopt.
+  Handover(feed::Runner& runner, Source home, std::vector<Bytes> buckets, feed::Callback<ring::Homes> then)
+      : runner_(runner), home_(std::move(home)), buckets_(std::move(buckets)), then_(std::move(then)) {}
+
+  void start(Duration timeout) {
+    runner_.after(std::min(timeout, contact_timeout), [self = shared_from_this()] {
+      if (!self->has_contact_) self->give_up();
+    });
+    runner_.after(timeout, std::bind_front(&Handover::give_up, shared_from_this()));
+    contact();
+  }
+
+ private:
+  using Stage = void (Handover::*)();
+
+  void contact() {
+    if (then_) exchange_homes(runner_, home_, then_run(&Handover::on_contact));
+  }
+
+  void on_contact() {
+    has_contact_ = true;
+    cause_ = "the copies have not caught up in time, see 'kvcli link list'";
+    const bool has_moved = with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster()) == last_.homes;
+    if (has_moved) return finish();
+    await_copies(&Handover::stop_home);  // so that writes stop only briefly, and not at all if the link is stuck
+  }
+
+  void stop_home() {
+    may_have_stopped_ = true;
+    change_at_home(with_stopped(last_.homes, buckets_, home_.id), &Handover::on_stopped);
+  }
+
+  /// Once a majority of a partition has the ring that stops the home, no further write is chosen there.
+  void on_stopped() {
+    if (last_.homes != proposed_) return start_over("another command has changed the homes meanwhile");
+    if (planted(Bug::promoted_without_catch_up)) return hand_over();
+    await_copies(&Handover::hand_over);
+  }
+
+  void hand_over() {
+    change_at_home(with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster()), &Handover::finish);
+  }
+
+  void finish() { std::exchange(then_, nullptr)(last_.homes); }
+
+  void start_over(std::string cause) {
+    cause_ = std::move(cause);
+    runner_.after(handover_pause, std::bind_front(&Handover::contact, shared_from_this()));
+  }
+
+  void give_up() {
+    if (may_have_stopped_)
+      cause_ += "; it may have stopped writing, until 'kvcli link promote' succeeds at either site";
+    if (then_) std::exchange(then_, nullptr)(fail(ErrorCode::unavailable, cause_));
+  }
+
+  void change_at_home(ring::Homes homes, Stage next) {
+    proposed_ = std::move(homes);
+    call_homes(runner_, home_, {.homes = ring::encode(proposed_), .expected = ring::encode(last_.homes)},
+               then_run(next));
+  }
+
+  /// Waits until the copies have all writes that precede the home's last reply.
+  void await_copies(Stage next) {
+    ask_progress(runner_, home_.id, [this, self = shared_from_this(), next](wire::Copied copied) {
+      if (!then_) return;
+      if (copied.time_ms >= last_.time_ms && copied.epoch >= last_.epoch) return (this->*next)();
+      runner_.after(progress_interval, std::bind_front(&Handover::await_copies, self, next));
+    });
+  }
+
+  feed::Callback<SourceHomes> then_run(Stage next) {
+    return [this, self = shared_from_this(), next](Result<SourceHomes> reply) {
+      if (!reply) return start_over(reply.error().message);
+      last_ = *std::move(reply);
+      if (then_) (this->*next)();
+    };
+  }
+
+  feed::Runner& runner_;
+  Source home_;
+  std::vector<Bytes> buckets_;
+  feed::Callback<ring::Homes> then_;  ///< null once it has been called
+  SourceHomes last_;
+  ring::Homes proposed_;
+  std::string cause_ = "it does not answer";  ///< if the time ends now
+  bool has_contact_{};
+  bool may_have_stopped_{};
+};
+
+std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
+  if (copied_ms == 0) return "any of its atomic keys, since the copies here are not known to be complete";
+  return fmt::format("its atomic writes of the last {} s, and the locks that they took",
+                     time.ago(copied_ms) / 1000 + 1);
+}
+
+class Promotion : public std::enable_shared_from_this<Promotion> {
+ public:
+  Promotion(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then)
+      : runner_(runner), request_(std::move(request)), then_(std::move(then)) {}
+
+  /// Takes over from the next site, or answers.
+  void advance() {
+    const std::optional<ClusterId> site = next_site();
+    if (!site) return then_(std::move(reply_));
+    reply_.changed = true;
+    if (site == runner_.ring().cluster()) return take(*site);  // cancels a move
+    const ring::Link* link = sites().find_link(*site);
+    if (link == nullptr) return on_failure(*site, "this site has no link from it, see 'kvcli link add'");
+    if (link->paused) return on_failure(*site, "its link is suspended, see 'kvcli link resume'");
+
+    const auto on_handed_over = [this, self = shared_from_this(), site](Result<ring::Homes> homes) {
+      if (!homes) return on_failure(*site, homes.error().message);
+      if (sites().find_consumer(*site) == nullptr)
+        reply_.warnings.push_back(
+            fmt::format("Site {} has no link from this site, so its copies will not change any "
+                        "more. 'kvcli link add' there keeps them up to date.",
+                        sites().name_of(*site)));
+      adopt({*std::move(homes)});
+    };
+    const Source home{link->name, link->cluster, {link->addresses, link->login, link->members}};
+    // The rest of the time is for stating the loss, or for taking over.
+    const Duration timeout = std::max(deadline_ - runner_.now(), Duration()) * (request_.force ? 1 : 3) / 4;
+    std::make_shared<Handover>(runner_, home, request_.buckets, on_handed_over)->start(timeout);
+  }
+
+ private:
+  const ring::Sites& sites() const { return runner_.ring().policy().sites; }
+
+  /// Returns the home of a requested bucket that this site cannot write.
+  std::optional<ClusterId> next_site() const {
+    const ring::Homes& homes = sites().homes;
+    std::vector<ring::Home> requested;
+    for (const Bytes& bucket : request_.buckets) requested.push_back(homes.of(bucket));
+    if (requested.empty()) {
+      requested.push_back(homes.others);
+      for (const auto& [bucket, home] : homes.buckets) requested.push_back(home);
+    }
+    for (const ring::Home& home : requested)
+      if (!home.is_open_at(runner_.ring().cluster()) &&
+          (request_.from.empty() || request_.from == sites().name_of(home.site)))
+        return home.site;
+    return std::nullopt;
+  }
+
+  void on_failure(ClusterId site, const std::string& cause) {
+    ask_progress(runner_, site, [=, this, self = shared_from_this()](wire::Copied copied) {
+      if (next_site() != site) return advance();  // only the reply was lost
+      const std::string name = sites().name_of(site);
+      const std::string loss = possible_loss(copied.time_ms, runner_.view().time);
+      if (!request_.force)
+        return then_(
+            fail(ErrorCode::unavailable,
+                 fmt::format("site {} has not handed over ({}). Try again, or take over with --force, which may "
+                             "lose {}",
+                             name, cause, loss)));
+      reply_.forced = true;
+      reply_.warnings.push_back(fmt::format("Site {} has not handed over, so this site may lack {}.", name, loss));
+      reply_.warnings.push_back(
+          fmt::format("If {} is only cut off, stop its clients: it takes atomic writes until it "
+                      "hears of this, and then discards them.",
+                      name));
+      take(site);
+    });
+  }
+
+  void take(ClusterId site) {
+    adopt({with_moved(sites().homes, request_.buckets, site, runner_.ring().cluster()), sites().homes});
+  }
+
+  void adopt(ring::HomesChange change) {
+    change_homes(runner_, std::move(change), request_.requester,
+                 [self = shared_from_this()](Result<port::PolicyReply> done) {
+                   if (!done) return self->then_(std::unexpected(done.error()));
+                   self->advance();
+                 });
+  }
+
+  feed::Runner& runner_;
+  port::PromoteRequest request_;
+  feed::Callback<port::PromoteReply> then_;
+  Instant deadline_ = runner_.now() + request_.timeout.value_or(promotion_timeout);
+  port::PromoteReply reply_;
+};
+
+bool knows_site(const ring::Sites& sites, const std::string& name) {
+  const auto has_name = [&](const auto& entry) { return sites.name_of(entry.second.site) == name; };
+  return sites.find_link(name) != nullptr || sites.find_consumer(name) != nullptr ||
+         sites.name_of(sites.homes.others.site) == name || std::ranges::any_of(sites.homes.buckets, has_name);
+}
+
+Result<> check_promotion(const port::PromoteRequest& request, const ring::Sites& sites) {
+  if (int{!request.buckets.empty()} + int{request.all} + int{!request.from.empty()} != 1)
+    return fail(ErrorCode::invalid, "name either some buckets, or --all, or --from SITE");
+  for (const Bytes& bucket : request.buckets)
+    if (auto key = ring::Key::make_atomic(bucket, "any"); !key) return std::unexpected(key.error());
+  if (!request.from.empty() && !knows_site(sites, request.from))
+    return fail(ErrorCode::not_found, "--from names no other site: 'kvcli link list' shows their names");
+  return {};
+}
+
+}  // namespace
+
+void promote(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then) {
+  auto allowed = ring::check_administrator(runner.ring().policy(), request.requester);
+  if (allowed) allowed = check_promotion(request, runner.ring().policy().sites);
+  if (!allowed) return then(std::unexpected(allowed.error()));
+  std::make_shared<Promotion>(runner, std::move(request), std::move(then))->advance();
+}
+
+}  // namespace starling::sites::homes

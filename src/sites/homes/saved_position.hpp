@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+
+#include "base/bytes.hpp"
+#include "format/key.hpp"
+#include "ring/ring.hpp"
+
+/// A copier's position outlives its puller in a plain row. Any saved position is correct, and an older one only costs
+/// more work, so the row needs neither consensus nor prompt updates.
+namespace starling::sites::homes {
+
+/// How far the copies of one partition have come.
+struct CopyPosition {
+  Bytes feed{};             ///< wire::PartitionPosition::position
+  Bytes compared_to{};      ///< the key up to which a first pass has removed extra keys
+  bool missed_replica{};    ///< that pass has not seen the keys of every replica
+  std::uint64_t time_ms{};  ///< as in wire::Copied
+  friend bool operator==(const CopyPosition&, const CopyPosition&) = default;
+};
+
+/// Returns the key of the row. It lies in the partition itself, and is therefore rolled back with the copies.
+ring::Key position_key(const ring::Ring& ring, ClusterId source, PartitionId partition);
+
+/// `scope` is a hash of everything on which the position's meaning depends.
+Bytes encode_position(const CopyPosition& position, std::uint64_t scope);
+/// Returns the start unless the bytes are a position of this scope.
+CopyPosition decode_position(BytesView bytes, std::uint64_t scope);
+
+}  // namespace starling::sites::homes

@@ -1,0 +1,57 @@
+#include "sites/homes/service.hpp"
+
+#include <utility>
+
+#include "sites/homes/copier.hpp"
+#include "sites/homes/exchange.hpp"
+#include "sites/homes/first_homes.hpp"
+#include "sites/homes/promotion.hpp"
+
+namespace starling::sites::homes {
+
+Service::Service(feed::Feed& feed, std::uint64_t boot_nonce) : runner_(feed.runner()), random_(hash_words(boot_nonce)) {
+  serve_homes(feed);
+  serve_atomic_buckets(feed);
+  runner_.serve<wire::CopyProgress>([this](NodeId, wire::CopyProgress request, const auto& then) {
+    wire::CopyProgressReply reply;
+    if (Copier* copier = find(request.source); copier != nullptr && runner_.ring().epoch() >= request.epoch)
+      reply.partitions = copier->progress();
+    then(std::move(reply));
+  });
+}
+
+void Service::poll(const std::vector<Assignment>& assignments) {
+  auto before = std::exchange(copiers_, {});
+  for (const Assignment& assignment : assignments) {
+    auto kept = before.extract(assignment.source.id);
+    const auto copier = kept ? kept.mapped() : std::make_shared<Copier>(runner_, random_.nonzero());
+    copiers_[assignment.source.id] = copier;
+    copier->poll(assignment);
+  }
+  for (const auto& [source, copier] : before) copier->stop();
+}
+
+std::uint64_t Service::copied_ms(ClusterId source, PartitionId partition) const {
+  const Copier* copier = find(source);
+  return copier != nullptr ? copier->copied_ms(partition) : 0;
+}
+
+std::optional<Error> Service::problem(ClusterId source) const {
+  const Copier* copier = find(source);
+  return copier != nullptr ? copier->problem() : std::nullopt;
+}
+
+void Service::resync(ClusterId source, std::optional<PartitionId> only) {
+  if (Copier* copier = find(source)) copier->resync(only);
+}
+
+void Service::promote(port::PromoteRequest request, feed::Callback<port::PromoteReply> then) {
+  homes::promote(runner_, std::move(request), std::move(then));
+}
+
+Copier* Service::find(ClusterId source) const {
+  const auto found = copiers_.find(source);
+  return found == copiers_.end() ? nullptr : found->second.get();
+}
+
+}  // namespace starling::sites::homes

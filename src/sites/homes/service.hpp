@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/random.hpp"
+#include "feed/feed.hpp"
+#include "port/promotion.hpp"
+#include "ring/homes.hpp"
+#include "sites/homes/source.hpp"
+
+/// Atomic keys across sites (docs/internals/atomic.md#homes). The rules of feed::Runner apply to all functions.
+namespace starling::sites::homes {
+
+class Copier;
+
+/// Keeps this site's homes and copies up to date, and answers the requests of wire/home_messages.hpp.
+class Service {
+ public:
+  Service(feed::Feed& feed, std::uint64_t boot_nonce);
+
+  /// Takes one assignment for each link. Call it about every second, and after each change of the ring.
+  void poll(const std::vector<Assignment>& assignments);
+
+  /// Returns the time of `source` up to which the partition's copies have its atomic writes, or 0 if that is unknown.
+  /// Only the partition's puller knows it. It also advances if no bucket has its home there.
+  std::uint64_t copied_ms(ClusterId source, PartitionId partition) const;
+  /// Returns why the copies from `source` do not advance at present.
+  std::optional<Error> problem(ClusterId source) const;
+  /// Compares this node's partitions with `source` again, and repairs their copies.
+  void resync(ClusterId source, std::optional<PartitionId> only = {});
+
+  void promote(port::PromoteRequest request, feed::Callback<port::PromoteReply> then);
+
+ private:
+  Copier* find(ClusterId source) const;
+
+  feed::Runner& runner_;
+  Random random_;
+  std::map<ClusterId, std::shared_ptr<Copier>> copiers_;
+};
+
+}  // namespace starling::sites::homes

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+
+/// The requests about the homes and copies of atomic keys (sites/homes/service.hpp). Homes travel as ring::encode()
+/// writes them.
+namespace starling::wire {
+
+struct SiteHomesReply {
+  Bytes homes;              ///< empty if they have the hash `known`
+  Epoch epoch;              ///< of a ring that has them
+  std::uint64_t time_ms{};  ///< has certainly passed at the source
+};
+/// Returns the homes of another site, after a ring::HomesChange if there is one. Only a consumer may change them.
+struct SiteHomes {
+  using Reply = SiteHomesReply;
+  std::uint64_t known{};
+  std::optional<Bytes> homes{};
+  std::optional<Bytes> expected{};
+  bool adds_link{};  ///< only then do homes that are not shared yet take a change
+};
+
+struct AtomicBucketsReply {
+  std::vector<Bytes> buckets;
+};
+/// Asks another site, or a member for its own storage, which buckets have atomic keys or items.
+struct AtomicBuckets {
+  using Reply = AtomicBucketsReply;
+};
+
+/// The copies of a partition have every write that was done at their home by this time, or before this ring.
+struct Copied {
+  PartitionId partition;
+  std::uint64_t time_ms{};  ///< 0: unknown
+  Epoch epoch{};
+};
+struct CopyProgressReply {
+  std::vector<Copied> partitions;
+};
+/// Asks a member how far it has copied from `source`.
+struct CopyProgress {
+  using Reply = CopyProgressReply;
+  ClusterId source;
+  Epoch epoch;  ///< the asker's. A member with an older ring may copy other buckets, and reports nothing
+};
+
+}  // namespace starling::wire

@@ -1,0 +1,181 @@
+// Atomic keys at linked sites: their copies, and the moves of their homes.
+#include <doctest/doctest.h>
+
+#include "sites/homes/first_homes.hpp"
+#include "sites_scene.hpp"
+
+namespace starling::sim {
+namespace {
+
+struct HomesScene : SitesScene {
+  using Kind = wire::AtomicOperation::Kind;
+
+  explicit HomesScene(std::size_t count = 2) : SitesScene(count) {}
+  ~HomesScene() { CHECK(problems() == ""); }
+
+  static ring::Key key(BytesView name, BytesView bucket = "b") { return ring::Key::make_atomic(bucket, name).value(); }
+  Result<port::AtomicReply> operate(SiteIndex at, const ring::Key& which, wire::AtomicOperation operation) {
+    return request<port::AtomicReply>(at, port::AtomicRequest{which, std::move(operation)});
+  }
+  std::uint64_t write(SiteIndex at, const ring::Key& which, Bytes value = "value") {
+    return succeeded(operate(at, which, {.kind = Kind::put, .value = std::move(value)})).version;
+  }
+  void erase(SiteIndex at, const ring::Key& which) {
+    CHECK(succeeded(operate(at, which, {.kind = Kind::remove})).applied);
+  }
+  port::AtomicReply read(SiteIndex at, const ring::Key& which) { return succeeded(operate(at, which, {})); }
+  bool refuses(SiteIndex at, BytesView bucket = "b") {
+    const auto written = operate(at, key("probe", bucket), {.kind = Kind::remove});
+    return !written && written.error().code == ErrorCode::not_home;
+  }
+  Result<port::PromoteReply> promote(SiteIndex at, port::PromoteRequest what = {.all = true}) {
+    return request<port::PromoteReply>(at, std::move(what));
+  }
+  /// Starts a promotion at site 1, and cuts it off once site 0 has stopped writing.
+  void interrupt_promotion() {
+    ask(1, port::PromoteRequest{.all = true, .timeout = 10s}, [](const auto& reply) { CHECK_FALSE(reply); });
+    for (int attempt = 0; attempt < 1000 && !refuses(0); ++attempt) run_for(5ms);
+    isolate(1);
+    run_for(30s);
+    REQUIRE((refuses(0) && refuses(1)));
+  }
+
+  template <class T>
+  static T succeeded(Result<T> result) {
+    if (!result) FAIL(result.error().message);
+    return *std::move(result);
+  }
+};
+
+TEST_CASE_FIXTURE(HomesScene, "copies follow their home, with versions, deadlines and deletes") {
+  for (int n = 0; n < 40; ++n) write(0, key(std::to_string(n)), Bytes(20'000, 'x'));
+  link_all();
+  const auto lease = succeeded(operate(0, key("lease"), {.kind = Kind::put, .value = "me", .ttl_ms = 600'000}));
+  erase(0, key("0"));
+  wait_all();
+  for (int n = 0; n < 40; ++n)
+    CHECK(read(1, key(std::to_string(n))).version == read(0, key(std::to_string(n))).version);
+  CHECK(read(1, key("lease")).expires == lease.expires);
+  CHECK(refuses(1));
+
+  CHECK_FALSE(succeeded(promote(1)).forced);
+  CHECK(refuses(0));
+  CHECK(
+      succeeded(operate(1, key("lease"), {.kind = Kind::touch, .if_version = lease.version, .ttl_ms = 1000})).applied);
+  CHECK_FALSE(succeeded(promote(1)).changed);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "promotions under load lose no increment") {
+  wan().round_trip = 160ms;
+  link_all();
+  int done = 0, in_doubt = 0;
+  for (const SiteIndex home : {1, 0, 1}) {
+    std::optional<Result<port::ClientReply>> promoted;
+    ask(home, port::PromoteRequest{.buckets = {"b"}}, [&](auto reply) { promoted = std::move(reply); });
+    for (SiteIndex at = 0; !promoted; at = 1 - at) {
+      const auto added = operate(at, key("counter"), {.kind = Kind::add, .addend = 1});
+      done += added.has_value();
+      in_doubt += !added && added.error().code == ErrorCode::in_doubt;
+      run_for(10ms);
+    }
+    succeeded(*promoted);
+    const int counted = std::stoi(read(home, key("counter")).value);
+    CHECK(counted >= done);
+    CHECK(counted <= done + in_doubt);
+  }
+  CHECK(refuses(1, "other"));
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a forced promotion states the loss, and the former home discards its later writes") {
+  link_all();
+  for (const char* name : {"changed", "deleted"}) write(0, key(name), "before");
+  wait_all();
+  isolate(0);
+  const auto refused = promote(1);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("may lose its atomic writes of the last"));
+  CHECK(succeeded(promote(1, {.from = Wan::name_of(0), .force = true})).forced);
+
+  const std::uint64_t token = write(1, key("lock"));
+  run_for(5s);
+  for (const char* name : {"lock", "changed", "created"}) CHECK(write(0, key(name), "lost") < token);
+  erase(0, key("deleted"));
+  mend_all();
+  wait_all();
+  CHECK(refuses(0));
+  for (const char* name : {"changed", "deleted"}) CHECK(read(0, key(name)).value == "before");
+  CHECK_FALSE(read(0, key("created")).found());
+  succeeded(promote(0));
+  CHECK(write(0, key("lock")) > token);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "an interrupted promotion can be cancelled or finished") {
+  wan().round_trip = 160ms;
+  link_all();
+  interrupt_promotion();
+  CHECK_FALSE(succeeded(promote(0)).forced);
+  const std::uint64_t version = write(0, key("k"));
+  mend_all();
+  wait_all();
+  interrupt_promotion();
+  mend_all();
+  CHECK_FALSE(succeeded(promote(1)).forced);
+  CHECK(read(1, key("k")).version == version);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a new puller resumes at the saved position") {
+  for (int n = 0; n < 30; ++n) write(0, key(std::to_string(n)));
+  link_all();
+  run_for(10s);
+  const std::uint64_t copied = noticed(1, port::NoticeKind::atomic_copied);
+  world(1).host(0).kill();
+  run_for(15s);
+  erase(0, key("7"));
+  wait_all();
+  CHECK_FALSE(read(1, key("7")).found());
+  CHECK(noticed(1, port::NoticeKind::atomic_copied) <= copied + 2);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a delete that was reaped during a suspension reaches the copy") {
+  write(0, key("k"));
+  link_all();
+  change(0, ring::SitesChange::Kind::pause, 1);
+  run_for(3s);
+  erase(0, key("k"));
+  run_for(5min);
+  change(0, ring::SitesChange::Kind::resume, 1);
+  run_for(15s);
+  wait_all();
+  CHECK_FALSE(read(1, key("k")).found());
+}
+
+TEST_CASE("three sites keep their own buckets, and follow a move between two of them") {
+  HomesScene scene(3);
+  const auto key_of = [](SiteIndex site) { return HomesScene::key("k", Wan::name_of(site)); };
+  for (SiteIndex site = 0; site < 3; ++site) scene.write(site, key_of(site));
+  scene.link_all();
+  scene.succeeded(scene.promote(1, {.from = Wan::name_of(0)}));
+  const std::array versions{scene.write(1, key_of(0)), scene.write(1, key_of(1)), scene.write(2, key_of(2))};
+  scene.wait_all();
+  for (SiteIndex at = 0; at < 3; ++at)
+    for (SiteIndex site = 0; site < 3; ++site) CHECK(scene.read(at, key_of(site)).version == versions[site]);
+}
+
+TEST_CASE("a new link replaces atomic keys only by the operator's choice") {
+  using sites::homes::choose_homes;
+  constexpr ClusterId sink{3}, source{2}, third{1};
+  const sites::homes::Claims at_sink{sink, {{5}}, {"both", "sink"}}, at_source{source, {}, {"both", "source"}};
+  CHECK(choose_homes(at_sink, at_source, {}, "west").error().message.contains("bucket 'both'"));
+  for (const ClusterId chosen : {sink, source}) {
+    const ring::Homes homes = choose_homes(at_sink, at_source, chosen, "west").value();
+    CHECK(homes.of("both").site == chosen);
+    CHECK(homes.of("sink").site == sink);
+    CHECK(homes.of("source").site == source);
+    CHECK(ring::merged(homes, at_sink.homes) == homes);
+    CHECK(choose_homes({source, homes, {"both"}}, {sink, homes, {"both"}}, {}, "east").value() == homes);
+    CHECK(choose_homes({sink, homes, {"both"}}, {third}, {}, "north").value() == homes);
+  }
+}
+
+}  // namespace
+}  // namespace starling::sim
