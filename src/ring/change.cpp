@@ -149,6 +149,7 @@ Ring abort_change(const Ring& changing) {
 
 Ring with_policy(const Ring& ring, Policy policy) {
   RingParts parts = child_of(ring);
+  if (policy.sites.homes != parts.policy.sites.homes) std::ranges::fill(parts.versions, parts.epoch);
   parts.policy = std::move(policy);
   return made(std::move(parts));
 }
@@ -199,7 +200,8 @@ bool same_placement(const Ring& a, const Ring& b) {
 
 bool may_follow(const Ring& ring, const Ring& next) {
   if (next.cluster() != ring.cluster() || next.epoch().value != ring.epoch().value + 1) return false;
-  if (may_replace(ring.policy(), next.policy()) && same_placement(ring, next))
+  const bool moves_homes = ring.policy().sites.homes != next.policy().sites.homes;
+  if (may_replace(ring.policy(), next.policy()) && (moves_homes || same_placement(ring, next)))
     return next == with_policy(ring, next.policy());
   for (const Member& member : next.members())
     if (const Member* before = ring.find(member.id); before != nullptr && before->incarnation != member.incarnation)

@@ -29,7 +29,8 @@ Ring settle(const Ring& changing);
 /// If neither members nor N were changing, the slices are dropped, or a regrouping would begin again at once.
 Ring abort_change(const Ring& changing);
 
-/// Returns the next ring, with this policy and nothing else changed. It may follow in any stage.
+/// Returns the next ring, with this policy. It may follow in any stage. Nothing else changes, except that other homes
+/// give all partitions a new version, which fences the rounds on atomic keys that began before.
 Ring with_policy(const Ring& ring, Policy policy);
 /// Returns the next ring, which admits a member's new incarnation. Its partitions get a new version, which ends every
 /// round that the former one took part in. It may follow in any stage.

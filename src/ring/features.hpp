@@ -139,6 +139,10 @@ struct Feature {
   static constexpr ClusterFeature slices{
       since("0.6.0"), {.message = "nodes can be regrouped only after 'kvcli cluster upgrade finish'"}};
   static constexpr ClusterFeature atomic_items{since("0.6.0"), {.subject = "atomic items"}};
+  static constexpr ClusterFeature links{since("0.6.0"), {.subject = "links or consumers of the feed"}};
+  static constexpr ClusterFeature change_feed{
+      since("0.6.0"),
+      {.code = ErrorCode::unsupported, .message = "the change feed needs 'kvcli cluster upgrade finish'"}};
   static constexpr ClusterFeature collection_listing{
       since("0.6.0"),
       {.code = ErrorCode::unsupported, .message = "listing collections needs 'kvcli cluster upgrade finish'"}};

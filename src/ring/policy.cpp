@@ -13,15 +13,6 @@ namespace {
 
 using ChangeKind = PolicyChange::Kind;
 
-bool is_user_name(std::string_view name) {
-  const auto is_alphanumeric = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-  };
-  const auto is_allowed = [&](char c) { return is_alphanumeric(c) || std::string_view("._-@").contains(c); };
-  return !name.empty() && name.size() <= user_name_bytes_max && is_alphanumeric(name.front()) &&
-         std::ranges::all_of(name, is_allowed);
-}
-
 bool is_grantable(BytesView bucket) {
   return bucket.size() <= bucket_bytes_max && !bucket.contains('\0') && bucket != reserved_bucket;
 }
@@ -65,7 +56,7 @@ Result<> change_bucket(Policy& policy, const BucketChange& change) {
 
 /// The messages omit the bad name, which may be a token pasted in the wrong place.
 Result<> check_user(const User& user) {
-  if (!is_user_name(user.name))
+  if (!is_policy_name(user.name))
     return fail(ErrorCode::invalid, fmt::format("a user name has 1 to {} letters, digits, '.', '_', '-' or '@', and "
                                                 "begins with a letter or digit",
                                                 user_name_bytes_max));
@@ -88,7 +79,8 @@ void set_grants(Grants& grants, const Grants& named, bool granted) {
       else
         (grants.*buckets).erase(bucket);
     }
-  for (const auto flag : {&Grants::read_all, &Grants::write_all, &Grants::monitor, &Grants::backup, &Grants::admin})
+  for (const auto flag :
+       {&Grants::read_all, &Grants::write_all, &Grants::monitor, &Grants::backup, &Grants::admin, &Grants::link})
     if (named.*flag) grants.*flag = granted;
 }
 
@@ -124,6 +116,7 @@ Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
   }
   switch (change.kind) {
     case ChangeKind::finish_upgrade:
+    case ChangeKind::sites:
     case ChangeKind::set_bucket: break;
     case ChangeKind::add:
       if (*user == named) break;
@@ -138,7 +131,27 @@ Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
   return {};
 }
 
+Result<> change_sites(Policy& policy, const SitesChange& change, ClusterId self) {
+  if (!change.user.empty() && policy.find(change.user) == nullptr)
+    return fail(ErrorCode::not_found, "the consumer's user does not exist; 'kvcli user list' shows the users");
+  auto sites = ring::apply(policy.sites, change, self);
+  if (!sites) return std::unexpected(std::move(sites.error()));
+  policy.sites = *std::move(sites);
+  return {};
+}
+
 }  // namespace
+
+bool is_policy_name(std::string_view name) {
+  const auto is_alphanumeric = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+  };
+  const auto is_allowed = [&](char c) { return is_alphanumeric(c) || std::string_view("._-@").contains(c); };
+  return !name.empty() && name.size() <= user_name_bytes_max && is_alphanumeric(name.front()) &&
+         std::ranges::all_of(name, is_allowed);
+}
+
+PolicyChange policy_change(SitesChange change) { return {.kind = ChangeKind::sites, .sites = Boxed(std::move(change))}; }
 
 const User* Policy::find(std::string_view name) const {
   const auto user = std::ranges::lower_bound(users, name, {}, &User::name);
@@ -185,6 +198,7 @@ Result<> check_ttl(std::uint64_t ttl_ms) {
 }
 
 Result<> check_change(const PolicyChange& change) {
+  if (change.kind == ChangeKind::sites) return check_endpoint(change.sites->addresses, change.sites->login);
   if (change.kind == ChangeKind::set_bucket)
     return check_bucket(change.bucket.bucket, changed_defaults({}, change.bucket));
   return change.kind == ChangeKind::finish_upgrade ? Result<>() : check_user(change.user);
@@ -205,6 +219,7 @@ Result<> check_policy(const Policy& policy) {
     if (auto valid = check_user(user); !valid) return valid;
     if ((user.expires_ms != 0 || user.previous_expires_ms != 0) && !policy.allows(Feature::expiring_tokens))
       return std::unexpected(refusal_of(Feature::expiring_tokens));
+    if (user.grants.link && !policy.allows(Feature::links)) return std::unexpected(refusal_of(Feature::links));
     if (!tokens.insert(user.token).second || (user.previous_token && !tokens.insert(*user.previous_token).second))
       return fail(ErrorCode::invalid, "that token is in use already; generate a new one");
   }
@@ -218,24 +233,28 @@ Result<> check_policy(const Policy& policy) {
     if ((defaults.atomic_items || defaults.kind_change != 0) && !policy.allows(Feature::atomic_items))
       return std::unexpected(refusal_of(Feature::atomic_items));
   }
+  if (policy.sites != Sites{} && !policy.allows(Feature::links)) return std::unexpected(refusal_of(Feature::links));
+  if (auto valid = check_sites(policy.sites); !valid) return valid;
   if (encode(policy).size() > policy_bytes_max)
     return fail(ErrorCode::invalid,
-                fmt::format("users, permissions and bucket defaults may take at most {} KiB; remove some, or "
+                fmt::format("users, permissions, links and bucket defaults may take at most {} KiB; remove some, or "
                             "replace long lists of buckets by --read-all or --write-all",
                             policy_bytes_max / 1024));
   return {};
 }
 
-Result<Policy> apply(Policy policy, const PolicyChange& change) {
+Result<Policy> apply(Policy policy, const PolicyChange& change, ClusterId self) {
   if (change.kind == ChangeKind::finish_upgrade) {
     policy.upgrade = newest_release.upgrade;
     return policy;
   }
   const bool of_bucket = change.kind == ChangeKind::set_bucket;
-  auto valid = check_upgraded(policy, of_bucket ? Feature::bucket_defaults : Feature::users);
+  const bool of_sites = change.kind == ChangeKind::sites;
+  auto valid = check_upgraded(policy, of_sites ? Feature::links : of_bucket ? Feature::bucket_defaults : Feature::users);
   if (valid) valid = check_change(change);
   if (valid && of_bucket) valid = change_bucket(policy, change.bucket);
-  if (valid && !of_bucket) valid = change_users(policy.users, change);
+  if (valid && of_sites) valid = change_sites(policy, *change.sites, self);
+  if (valid && !of_bucket && !of_sites) valid = change_users(policy.users, change);
   if (valid) valid = check_policy(policy);
   if (!valid) return std::unexpected(std::move(valid.error()));
   return policy;

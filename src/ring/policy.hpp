@@ -10,11 +10,13 @@
 #include <string_view>
 #include <vector>
 
+#include "base/boxed.hpp"
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "ring/bucket_defaults.hpp"
 #include "ring/features.hpp"
+#include "ring/sites.hpp"
 
 namespace starling::ring {
 
@@ -35,6 +37,7 @@ struct Grants {
   bool monitor{};
   bool backup{};
   bool admin{};
+  bool link{};  ///< may pull all data as another site
   friend bool operator==(const Grants&, const Grants&) = default;
 };
 
@@ -71,6 +74,7 @@ struct Policy {
   std::vector<User> users{};  ///< sorted by name
   SecretStage secret_stage{};
   std::map<Bytes, BucketDefaults, std::less<>> buckets{};  ///< only those with some default set
+  Sites sites{};
 
   bool allows(const ClusterFeature& feature) const { return upgrade >= feature.since.upgrade; }
   /// Returns whether `cluster upgrade finish` would enable more features.
@@ -87,18 +91,22 @@ struct Policy {
 
 /// One change of a policy. Repeating a change that has taken effect succeeds and changes nothing.
 struct PolicyChange {
-  enum class Kind : std::uint8_t { finish_upgrade, add, grant, revoke, rotate, remove, set_bucket };
+  enum class Kind : std::uint8_t { finish_upgrade, add, grant, revoke, rotate, remove, set_bucket, sites };
   Kind kind{};
   /// add: all fields. grant, revoke: `name` and `grants`. rotate: `name`, `token` and `expires_ms`. remove: `name`.
   User user{};
   bool keep_old{};        ///< rotate: the present token becomes `previous_token`
   BucketChange bucket{};  ///< set_bucket
   bool if_current{};      ///< rotate: fails unless the user has this token already
+  Boxed<SitesChange> sites{};
 };
+PolicyChange policy_change(SitesChange change);
 
 /// Returns the changed policy. Fails with `not_found` for an unknown user, and with `invalid` for a bad name, a name or
-/// token that another user has, or a policy beyond its limits.
-Result<Policy> apply(Policy policy, const PolicyChange& change);
+/// token that another user has, or a policy beyond its limits. Only a change of the sites needs the cluster's id.
+Result<Policy> apply(Policy policy, const PolicyChange& change, ClusterId self = {});
+/// Returns whether a user, link or consumer can have a name of this form.
+bool is_policy_name(std::string_view name);
 /// Fails with `unauthenticated` or `denied` unless the requester, if there is one, is an administrator in this policy.
 /// The gateway knows only its own node's policy, so each proposed ring is checked against the ring that it extends.
 Result<> check_administrator(const Policy& policy, const std::optional<Requester>& requester);

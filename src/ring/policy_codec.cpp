@@ -5,7 +5,8 @@
 #include "base/byte_stream.hpp"
 #include "ring/policy.hpp"
 
-// Finished upgrades, has secret, secret (zeros if none, so that adding it cannot exceed the limit), stage, users.
+// Finished upgrades, flags, secret (zeros if none, so that adding it cannot exceed the limit), stage, sites if flagged,
+// users.
 // A user: name, token, flags, previous token and both expiry times if flagged, read buckets, write buckets.
 // Up to the end follow the buckets with defaults: name, replace, ttl, r, w.
 namespace starling::ring {
@@ -17,6 +18,9 @@ constexpr std::array grant_flags{&Grants::read_all, &Grants::write_all, &Grants:
                                  &Grants::admin};
 constexpr unsigned previous_token_flag = 1U << grant_flags.size();
 constexpr unsigned expiry_flag = 2 * previous_token_flag;
+constexpr unsigned link_role_flag = 2 * expiry_flag;
+constexpr std::uint8_t secret_flag = 1;
+constexpr std::uint8_t sites_flag = 2;
 constexpr std::size_t user_bytes_min = 1 + sizeof(TokenHash) + 1 + 1 + 1;
 
 void write_array(ByteWriter& out, std::span<const std::uint8_t> bytes) {
@@ -28,12 +32,6 @@ Array read_array(ByteReader& in) {
   Array array{};
   for (std::uint8_t& byte : array) byte = in.byte();
   return array;
-}
-
-bool read_bool(ByteReader& in) {
-  const std::uint8_t byte = in.byte();
-  in.require(byte <= 1);
-  return byte == 1;
 }
 
 void write_buckets(ByteWriter& out, const std::set<Bytes>& buckets) {
@@ -58,6 +56,7 @@ void write_user(ByteWriter& out, const User& user) {
   write_array(out, user.token);
   unsigned flags = (user.previous_token ? previous_token_flag : 0) | (has_expiry(user) ? expiry_flag : 0);
   for (std::size_t bit = 0; bit < grant_flags.size(); ++bit) flags |= user.grants.*grant_flags[bit] ? 1U << bit : 0;
+  if (user.grants.link) flags |= link_role_flag;
   out.byte(static_cast<std::uint8_t>(flags));
   if (user.previous_token) write_array(out, *user.previous_token);
   if (has_expiry(user)) {
@@ -71,7 +70,7 @@ void write_user(ByteWriter& out, const User& user) {
 User read_user(ByteReader& in) {
   User user{.name = std::string(in.sized_bytes()), .token = read_array<TokenHash>(in)};
   const unsigned flags = in.byte();
-  in.require(flags < 2 * expiry_flag);
+  user.grants.link = (flags & link_role_flag) != 0;
   for (std::size_t bit = 0; bit < grant_flags.size(); ++bit) user.grants.*grant_flags[bit] = (flags >> bit & 1U) != 0;
   if ((flags & previous_token_flag) != 0) user.previous_token = read_array<TokenHash>(in);
   if ((flags & expiry_flag) != 0) {
@@ -135,11 +134,13 @@ std::size_t policy_size_bound(const Policy& policy) {
 }  // namespace
 
 Bytes encode(const Policy& policy) {
-  ByteWriter out(policy_size_bound(policy));
+  const Bytes sites = policy.sites == Sites{} ? Bytes() : encode(policy.sites);
+  ByteWriter out(policy_size_bound(policy) + varint_bytes_max + sites.size());
   out.byte(static_cast<std::uint8_t>(policy.upgrade));
-  out.byte(policy.secret ? 1 : 0);
+  out.byte((policy.secret ? secret_flag : 0) | (sites.empty() ? 0 : sites_flag));
   write_array(out, policy.secret.value_or(Secret{}));
   out.byte(static_cast<std::uint8_t>(policy.secret_stage));
+  if (!sites.empty()) out.sized_bytes(sites);
   out.varint(policy.users.size());
   for (const User& user : policy.users) write_user(out, user);
   for (const auto& [bucket, defaults] : policy.buckets) {
@@ -154,12 +155,18 @@ Result<Policy> decode_policy(BytesView bytes) {
   in.require(bytes.size() <= policy_bytes_max);
   Policy policy{.upgrade = static_cast<Upgrade>(in.byte())};
   in.require(policy.upgrade <= newest_release.upgrade);
-  const bool has_secret = read_bool(in);
+  const std::uint8_t flags = in.byte();
+  in.require(flags <= (secret_flag | sites_flag));
+  const bool has_secret = (flags & secret_flag) != 0;
   const auto secret = read_array<Secret>(in);
   if (has_secret) policy.secret = secret;
   const std::uint8_t stage = in.byte();
   in.require((has_secret || secret == Secret{}) && stage <= static_cast<std::uint8_t>(SecretStage::exclusive));
   policy.secret_stage = static_cast<SecretStage>(stage);
+  if ((flags & sites_flag) != 0) {
+    policy.sites = decode_sites(in.sized_bytes()).value_or(Sites{});
+    in.require(policy.sites != Sites{});
+  }
   for (std::size_t left = in.count(user_bytes_min); left > 0 && !in.failed(); --left)
     policy.users.push_back(read_user(in));
   while (!in.finished() && !in.failed()) {

@@ -1,0 +1,216 @@
+#include "ring/sites.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/host_port.hpp"
+#include "ring/policy.hpp"
+
+namespace starling::ring {
+namespace {
+
+/// Returns the link or consumer whose `member` has this value, or null.
+auto* entry_with(auto& entries, auto member, const auto& value) {
+  const auto found = std::ranges::find(entries, value, member);
+  return found == entries.end() ? nullptr : &*found;
+}
+
+bool is_taken(const Sites& sites, std::string_view name) {
+  return sites.find_link(name) != nullptr || sites.find_consumer(name) != nullptr;
+}
+
+Result<> name_in_use(std::string_view name) {
+  return fail(ErrorCode::invalid, fmt::format("the name '{0}' belongs to another site or consumer: choose another, or "
+                                              "run 'kvcli link remove {0}' first",
+                                              name));
+}
+
+Result<> unknown_link(std::string_view name) {
+  return fail(ErrorCode::not_found, fmt::format("there is no such link with '{}'; 'kvcli link list' shows them", name));
+}
+
+Result<> set_homes(Sites& sites, const HomesChange& change) {
+  auto homes = ring::apply(sites.homes, change);
+  if (!homes) return std::unexpected(std::move(homes.error()));
+  sites.homes = *std::move(homes);
+  return {};
+}
+
+Result<> set_endpoint(Sites& sites, const SitesChange& change) {
+  Link* link = entry_with(sites.links, &Link::name, change.name);
+  if (link == nullptr) return unknown_link(change.name);
+  if (!change.addresses.empty()) link->addresses = change.addresses;
+  if (!change.login.empty()) link->login = change.login;
+  if (!change.members.empty()) link->members = change.members;
+  return {};
+}
+
+Result<> add_link(Sites& sites, const SitesChange& change) {
+  Link* link = entry_with(sites.links, &Link::cluster, change.cluster);
+  if (link != nullptr && link->name != change.name)
+    return fail(ErrorCode::invalid,
+                fmt::format("that cluster is linked already, as '{0}': 'kvcli link set {0}' changes the link's "
+                            "addresses or login",
+                            link->name));
+  if (is_taken(sites, change.name) && sites.name_of(change.cluster) != change.name) return name_in_use(change.name);
+
+  if (link == nullptr) link = &sites.links.emplace_back(Link{change.name, change.cluster});
+  link->addresses = change.addresses;
+  link->login = change.login;
+  link->members = change.members;
+  if (Consumer* consumer = entry_with(sites.consumers, &Consumer::cluster, change.cluster))
+    consumer->name = change.name;
+  return set_homes(sites, change.homes);
+}
+
+std::string name_for_sink(const Sites& sites, const SitesChange& change) {
+  if (sites.find_link(change.cluster) != nullptr || sites.find_consumer(change.cluster) != nullptr)
+    return sites.name_of(change.cluster);
+  const std::string by_id = "site-" + to_hex(change.cluster.value);
+  for (const std::string& name : {change.name, by_id.substr(0, 9)})
+    if (check_site_name(name) && !is_taken(sites, name)) return name;
+  return by_id;
+}
+
+Result<> add_consumer(Sites& sites, const SitesChange& change) {
+  const std::string name = change.cluster == ClusterId() ? change.name : name_for_sink(sites, change);
+  Consumer* consumer = entry_with(sites.consumers, &Consumer::name, name);
+  if (consumer == nullptr) consumer = &sites.consumers.emplace_back(Consumer{name, change.cluster});
+  if (consumer->cluster != change.cluster) return name_in_use(name);
+  consumer->user = change.user;
+  return {};
+}
+
+bool selects(const SitesChange& change, const Link& link) {
+  return link.name == change.name &&
+         (change.scope == SitesChange::Scope::both || change.scope == SitesChange::Scope::link);
+}
+
+bool selects(const SitesChange& change, const Consumer& consumer) {
+  if (change.scope == SitesChange::Scope::reader && consumer.is_site()) return false;
+  return consumer.name == change.name && change.scope != SitesChange::Scope::link;
+}
+
+Result<> set_suspension(Sites& sites, const SitesChange& change) {
+  using Kind = SitesChange::Kind;
+  bool found = false;
+  const auto update = [&](auto& entry) {
+    if (!selects(change, entry)) return;
+    found = true;
+    if (change.kind == Kind::pause || change.kind == Kind::resume) entry.paused = change.kind == Kind::pause;
+    entry.suspended = entry.paused || change.kind == Kind::suspend;
+  };
+  std::ranges::for_each(sites.links, update);
+  std::ranges::for_each(sites.consumers, update);
+  return found ? Result<>() : unknown_link(change.name);
+}
+
+Result<> edit_sites(Sites& sites, const SitesChange& change) {
+  using Kind = SitesChange::Kind;
+  switch (change.kind) {
+    case Kind::add_link: return add_link(sites, change);
+    case Kind::set_endpoint: return set_endpoint(sites, change);
+    case Kind::add_consumer: return add_consumer(sites, change);
+    case Kind::set_homes: return set_homes(sites, change.homes);
+    case Kind::pause:
+    case Kind::resume:
+    case Kind::suspend:
+    case Kind::lift: return set_suspension(sites, change);
+    case Kind::remove: break;
+  }
+  const auto is_selected = [&](const auto& entry) { return selects(change, entry); };
+  std::erase_if(sites.links, is_selected);
+  std::erase_if(sites.consumers, is_selected);
+  return {};
+}
+
+/// Checks the rules that links and consumers share.
+template <class Entry>
+Result<> check_entries(const std::vector<Entry>& entries, std::size_t limit, std::string_view noun) {
+  if (entries.size() > limit)
+    return fail(ErrorCode::invalid, fmt::format("a cluster has at most {} {}; remove one first", limit, noun));
+  if (std::ranges::adjacent_find(entries, std::ranges::greater_equal{}, &Entry::name) != entries.end())
+    return fail(ErrorCode::invalid, fmt::format("a policy's {} must be distinct and sorted by name", noun));
+  std::set<ClusterId> clusters;
+  for (const Entry& entry : entries) {
+    if (auto valid = check_site_name(entry.name); !valid) return valid;
+    if (entry.cluster != ClusterId() && !clusters.insert(entry.cluster).second)
+      return fail(ErrorCode::invalid, fmt::format("two {} name the same cluster", noun));
+    if (entry.paused && !entry.suspended)
+      return fail(ErrorCode::invalid, fmt::format("paused {} must be suspended", noun));
+  }
+  return {};
+}
+
+}  // namespace
+
+bool Sites::has_other_site() const { return !links.empty() || std::ranges::any_of(consumers, &Consumer::is_site); }
+
+const Link* Sites::find_link(std::string_view name) const { return entry_with(links, &Link::name, name); }
+
+const Link* Sites::find_link(ClusterId cluster) const { return entry_with(links, &Link::cluster, cluster); }
+
+const Consumer* Sites::find_consumer(std::string_view name) const {
+  return entry_with(consumers, &Consumer::name, name);
+}
+
+const Consumer* Sites::find_consumer(ClusterId cluster) const {
+  return cluster == ClusterId() ? nullptr : entry_with(consumers, &Consumer::cluster, cluster);
+}
+
+std::string Sites::name_of(ClusterId cluster) const {
+  if (const Link* link = find_link(cluster)) return link->name;
+  if (const Consumer* consumer = find_consumer(cluster)) return consumer->name;
+  return to_hex(cluster.value);
+}
+
+Result<Sites> apply(Sites sites, const SitesChange& change, ClusterId self) {
+  ensure(self != ClusterId(), "a change of the sites needs the cluster's id");
+  if (change.cluster == self)
+    return fail(ErrorCode::invalid, "a cluster cannot be linked to itself: give an address of the other site");
+  if (auto edited = edit_sites(sites, change); !edited) return std::unexpected(std::move(edited.error()));
+  std::ranges::sort(sites.links, {}, &Link::name);
+  std::ranges::sort(sites.consumers, {}, &Consumer::name);
+  if (!sites.has_other_site()) sites.homes = detached(sites.homes, self);
+  if (auto valid = check_sites(sites); !valid) return std::unexpected(std::move(valid.error()));
+  return sites;
+}
+
+Result<> check_site_name(std::string_view name) {
+  if (is_policy_name(name) && name != own_site_name) return {};
+  return fail(ErrorCode::invalid,
+              fmt::format("the name of a link or consumer has 1 to {} letters, digits, '.', '_', '-' or '@', begins "
+                          "with a letter or digit, and is not '{}'",
+                          user_name_bytes_max, own_site_name));
+}
+
+Result<> check_endpoint(const std::vector<std::string>& addresses, std::string_view login) {
+  if (addresses.size() > link_addresses_max)
+    return fail(ErrorCode::invalid, fmt::format("a link has at most {} addresses", link_addresses_max));
+  // The message omits the address, which may be a login pasted in the wrong place.
+  for (const std::string& address : addresses)
+    if (!parse_host_port(address))
+      return fail(ErrorCode::invalid, "a link's addresses are client addresses, written like 10.1.0.1:4701");
+  if (login.size() > link_login_bytes_max)
+    return fail(ErrorCode::invalid, fmt::format("a link's login has at most {} KiB: remove unneeded certificates",
+                                                link_login_bytes_max / 1024));
+  return {};
+}
+
+Result<> check_sites(const Sites& sites) {
+  if (auto valid = check_entries(sites.links, links_max, "links"); !valid) return valid;
+  if (auto valid = check_entries(sites.consumers, consumers_max, "consumers"); !valid) return valid;
+  for (const Link& link : sites.links) {
+    if (link.cluster == ClusterId() || link.addresses.empty())
+      return fail(ErrorCode::invalid, "a link needs the other cluster's id and an address");
+    if (auto valid = check_endpoint(link.addresses, link.login); !valid) return valid;
+    if (auto valid = check_endpoint(link.members, {}); !valid) return valid;
+    if (sites.find_consumer(link.name) != sites.find_consumer(link.cluster)) return name_in_use(link.name);
+  }
+  return check_homes(sites.homes);
+}
+
+}  // namespace starling::ring

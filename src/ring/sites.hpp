@@ -1,0 +1,110 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/error.hpp"
+#include "base/ids.hpp"
+#include "ring/homes.hpp"
+
+/// The part of the policy that names other sites (docs/internals/sites.md).
+namespace starling::ring {
+
+inline constexpr std::size_t links_max = 16;
+inline constexpr std::size_t consumers_max = 64;
+inline constexpr std::size_t link_addresses_max = 32;
+inline constexpr std::size_t link_login_bytes_max = std::size_t{16} * 1024;
+/// Stands for this cluster in commands and answers. No link or consumer may have this name.
+inline constexpr std::string_view own_site_name = "here";
+
+/// A site from which this cluster pulls.
+struct Link {
+  std::string name;
+  ClusterId cluster{};
+  std::vector<std::string> addresses{};  ///< client addresses, as HOST:PORT
+  std::string login{};                   ///< the text of a login file; empty for an open cluster. Never show it
+  bool suspended{};                      ///< expiry does not wait for it
+  bool paused{};                         ///< suspended by an operator: it does not pull until it is resumed
+  std::vector<std::string> members{};    ///< the addresses that its members advertise, for when `addresses` fail
+  friend bool operator==(const Link&, const Link&) = default;
+};
+
+/// A site that pulls from this cluster, or a named reader of its change feed.
+struct Consumer {
+  std::string name;
+  ClusterId cluster{};  ///< zero for a reader of the feed
+  std::string user{};   ///< who acts as this consumer; empty: everybody with the permission
+  bool suspended{};     ///< tombstones do not wait for it
+  bool paused{};        ///< suspended by an operator: it is not served until it is resumed
+
+  bool is_site() const { return cluster != ClusterId(); }
+  friend bool operator==(const Consumer&, const Consumer&) = default;
+};
+
+/// A link and a consumer have the same name if and only if they are the same cluster.
+struct Sites {
+  std::vector<Link> links{};          ///< sorted by name
+  std::vector<Consumer> consumers{};  ///< likewise
+  Homes homes{};
+
+  /// Returns whether there is neither a link nor a consumer.
+  bool empty() const { return links.empty() && consumers.empty(); }
+  /// Returns whether there is a link, or a consumer that is a site.
+  bool has_other_site() const;
+  /// These return null if there is none.
+  const Link* find_link(std::string_view name) const;
+  const Link* find_link(ClusterId cluster) const;
+  const Consumer* find_consumer(std::string_view name) const;
+  const Consumer* find_consumer(ClusterId cluster) const;
+  /// Returns the name of the cluster's link or consumer, or else its id in hex.
+  std::string name_of(ClusterId cluster) const;
+  friend bool operator==(const Sites&, const Sites&) = default;
+};
+
+/// One change of the sites. Repeating a change that has taken effect succeeds and changes nothing.
+struct SitesChange {
+  enum class Kind : std::uint8_t {
+    add_link,      ///< all but `scope` and `user`. That cluster's consumer takes the name too
+    set_endpoint,  ///< `name`, `addresses`, `login`, `members`. Empty parts stay
+    /// `name`, `cluster`, `user`. For a site the name is only a proposal: it keeps the name that it has here, and gets
+    /// one from its id if the proposal is empty or taken. A known consumer only changes its user.
+    add_consumer,
+    set_homes,  ///< `homes`
+    // These take `name` and `scope`.
+    remove,
+    pause,
+    resume,
+    suspend,
+    lift,  ///< ends a suspension, unless it is a pause
+  };
+  enum class Scope : std::uint8_t { both, link, consumer, reader };  ///< a reader is a consumer that is no site
+
+  Kind kind{};
+  std::string name{};
+  Scope scope{};
+  ClusterId cluster{};
+  std::vector<std::string> addresses{};
+  std::string login{};
+  std::vector<std::string> members{};
+  std::string user{};
+  HomesChange homes{};
+};
+
+/// Returns the changed sites of the cluster `self`. It becomes the home of all buckets when its last other site is
+/// removed. Fails with `not_found` for an unknown name, like ring::apply() of the homes, and like check_sites().
+Result<Sites> apply(Sites sites, const SitesChange& change, ClusterId self);
+/// Fails with `invalid` unless a link or consumer can have this name.
+Result<> check_site_name(std::string_view name);
+/// Fails with `invalid` for a bad address, or beyond a limit.
+Result<> check_endpoint(const std::vector<std::string>& addresses, std::string_view login);
+/// Fails with `invalid` if the sites break an invariant or a limit.
+Result<> check_sites(const Sites& sites);
+
+/// Returns canonical bytes. decode_sites() accepts only these, and leaves check_sites() to its caller.
+Bytes encode(const Sites& sites);
+Result<Sites> decode_sites(BytesView bytes);
+
+}  // namespace starling::ring

@@ -1,0 +1,76 @@
+#include <utility>
+
+#include "base/byte_stream.hpp"
+#include "ring/sites.hpp"
+
+// Links, consumers, homes. Each link and consumer begins with its name, cluster and suspension, which has a fixed size,
+// so that a full policy can still suspend. A link continues with its addresses and login, and a consumer with its user.
+namespace starling::ring {
+namespace {
+
+constexpr std::uint8_t suspended_flag = 1;
+constexpr std::uint8_t paused_flag = 2;
+constexpr std::size_t entry_head_bytes_min = 1 + 8 + 1;
+
+void write_entry_head(ByteWriter& out, const auto& entry) {
+  out.sized_bytes(entry.name);
+  out.fixed64(entry.cluster.value);
+  out.byte((entry.suspended ? suspended_flag : 0) | (entry.paused ? paused_flag : 0));
+}
+
+void read_entry_head(ByteReader& in, auto& entry) {
+  entry.name = in.sized_bytes();
+  entry.cluster = {in.fixed64()};
+  const std::uint8_t flags = in.byte();
+  in.require(flags <= (suspended_flag | paused_flag));
+  entry.suspended = (flags & suspended_flag) != 0;
+  entry.paused = (flags & paused_flag) != 0;
+}
+
+}  // namespace
+
+Bytes encode(const Sites& sites) {
+  const Bytes homes = encode(sites.homes);
+  ByteWriter out(homes.size() + 1024 * sites.links.size() + 64 * sites.consumers.size());
+  out.varint(sites.links.size());
+  for (const Link& link : sites.links) {
+    write_entry_head(out, link);
+    for (const auto* addresses : {&link.addresses, &link.members}) {
+      out.varint(addresses->size());
+      for (const std::string& address : *addresses) out.sized_bytes(address);
+    }
+    out.sized_bytes(link.login);
+  }
+  out.varint(sites.consumers.size());
+  for (const Consumer& consumer : sites.consumers) {
+    write_entry_head(out, consumer);
+    out.sized_bytes(consumer.user);
+  }
+  out.sized_bytes(homes);
+  return std::move(out).take();
+}
+
+Result<Sites> decode_sites(BytesView bytes) {
+  ByteReader in(bytes);
+  Sites sites;
+  sites.links.resize(in.count(entry_head_bytes_min));
+  for (Link& link : sites.links) {
+    read_entry_head(in, link);
+    for (auto* addresses : {&link.addresses, &link.members}) {
+      addresses->resize(in.count(1));
+      for (std::string& address : *addresses) address = in.sized_bytes();
+    }
+    link.login = in.sized_bytes();
+  }
+  sites.consumers.resize(in.count(entry_head_bytes_min));
+  for (Consumer& consumer : sites.consumers) {
+    read_entry_head(in, consumer);
+    consumer.user = in.sized_bytes();
+  }
+  auto homes = decode_homes(in.sized_bytes());
+  if (!homes || !in.finished()) return fail(ErrorCode::malformed, "malformed sites");
+  sites.homes = *std::move(homes);
+  return sites;
+}
+
+}  // namespace starling::ring
