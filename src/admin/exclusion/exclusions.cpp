@@ -24,6 +24,10 @@ bool Exclusions::can_propose() const {
   return 2 * std::ranges::count_if(voters, reachable) > std::ssize(voters);
 }
 
+bool Exclusions::is_reclaiming(Instant now) const {
+  return now < reclaiming_until_ && ring::check_administrator(roster_.ring().policy(), ordered_by_);
+}
+
 void Exclusions::on_ring(const port::View& view, port::Outbox& out) {
   const auto before = std::exchange(excluded_, {});
   for (const ring::Member& member : view.ring.members()) {
@@ -72,6 +76,7 @@ bool Exclusions::should_fence(NodeId node, const port::View& view) const {
 
 void Exclusions::reclaim(std::optional<ring::Requester> requester, const port::View& view, port::Outbox& out) {
   ordered_until_.clear();
+  reclaiming_until_ = view.now + reclaim_order_life;
   ordered_by_ = std::move(requester);
   early_repair_.hurry(view.now);
   for (const ring::Member& member : roster_.ring().members()) {

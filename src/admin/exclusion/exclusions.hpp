@@ -38,8 +38,13 @@ class Exclusions {
   void reclaim(std::optional<ring::Requester> requester, const port::View& view, port::Outbox& out);
   void on_message(NodeId from, wire::BarrierPassed passed, const port::View& view, port::Outbox& out);
 
- private:
+  bool is_pressed() const { return pressure_; }
+  /// Returns whether an administrator has just asked this node to reclaim.
+  bool is_reclaiming(Instant now) const;
+  /// Returns whether this node can propose a ring now.
   bool can_propose() const;
+
+ private:
   bool should_fence(NodeId node, const port::View& view) const;
   void report_barrier(const port::View& view, port::Outbox& out);
 
@@ -51,6 +56,7 @@ class Exclusions {
   std::set<NodeId> excluded_;
   std::map<NodeId, Epoch> passed_;
   std::map<NodeId, Instant> ordered_until_;
+  Instant reclaiming_until_;
   std::optional<ring::Requester> ordered_by_;
   bool pressure_{};
 };

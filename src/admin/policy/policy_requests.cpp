@@ -79,7 +79,7 @@ void PolicyRequests::propose(const port::View& view, port::Outbox& out) {
   // The proposal can only follow this very ring, so a user whom an earlier ring has removed changes nothing.
   const auto allowed = ring::check_administrator(present, orders_.front().requester);
   if (!allowed && !planted(Bug::removed_admin_trusted)) return conclude(std::unexpected(allowed.error()), view, out);
-  auto next = ring::apply(present, change);
+  auto next = ring::apply(present, change, roster_.ring().cluster());
   // Finishing is one-way, so a stale policy can tell that it is done. Before it, older voters accept no policy ring.
   if (finishes_upgrade(change) && !present.upgrade_pending()) return conclude(false, view, out);
   if (finishes_upgrade(change) || !present.allows(ring::Feature::policy)) {
@@ -106,10 +106,11 @@ void PolicyRequests::on_ring(const port::View& view, port::Outbox& out) {
   // Nor can one whose epoch another ring has won. A proposal that changes nothing may be chosen twice.
   if (ring.epoch() == proposal->ring.epoch() || !proposal->changes.value_or(false)) return;
   // This node has skipped the ring of its proposal's epoch.
-  if (ring::apply(ring.policy(), orders_.front().change) == ring.policy()) return conclude(true, view, out);
+  if (ring::apply(ring.policy(), orders_.front().change, ring.cluster()) == ring.policy())
+    return conclude(true, view, out);
   conclude(fail(ErrorCode::in_doubt,
                 "other changes were made at the same time, and this one may have been made and overwritten; check "
-                "'kvcli user list' or 'kvcli bucket list', and repeat it if necessary"),
+                "'kvcli user list', 'kvcli bucket list' or 'kvcli link list', and repeat it if necessary"),
            view, out);
 }
 

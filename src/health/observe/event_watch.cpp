@@ -33,6 +33,26 @@ std::string_view member_change(const ring::Member* before, const ring::Member* a
   return after->excluded() ? "got excluded, so that garbage can be reclaimed" : "returned from exclusion";
 }
 
+/// Adds what has happened to the links, or to the consumers.
+template <class Entry>
+void add_link_changes(const std::vector<Entry>& before, const std::vector<Entry>& after, std::string_view noun,
+                      std::vector<std::string>& changes) {
+  // A site can get another name, and a reader of the feed has no cluster.
+  const auto identity = [](const Entry& entry) { return std::pair(entry.cluster, entry.cluster ? "" : entry.name); };
+  const auto add = [&](const Entry& entry, std::string_view verb) {
+    changes.push_back(fmt::format("the {} '{}' was {}", entry.cluster ? noun : "feed's consumer", entry.name, verb));
+  };
+  for (const Entry& entry : before)
+    if (std::ranges::count(after, identity(entry), identity) == 0) add(entry, "removed");
+  for (const Entry& entry : after) {
+    const auto former = std::ranges::find(before, identity(entry), identity);
+    if (former == before.end())
+      add(entry, "added");
+    else if (former->suspended != entry.suspended)
+      add(entry, entry.suspended ? "suspended" : "resumed");
+  }
+}
+
 std::vector<std::string> setting_changes(const ring::Ring& before, const ring::Ring& after) {
   std::vector<std::string> changes;
   if (before.replicas() != after.replicas())
@@ -43,6 +63,9 @@ std::vector<std::string> setting_changes(const ring::Ring& before, const ring::R
   if (old.upgrade != policy.upgrade)
     changes.push_back(fmt::format("the upgrade to {} was finished", ring::required_release(policy.upgrade).name));
   if (old.users != policy.users) changes.emplace_back("the users or their permissions were changed");
+  add_link_changes(old.sites.links, policy.sites.links, "link from", changes);
+  add_link_changes(old.sites.consumers, policy.sites.consumers, "link to", changes);
+  if (old.sites.homes != policy.sites.homes) changes.emplace_back("the homes of atomic keys were changed");
 
   auto buckets = policy.buckets;
   for (const auto& [name, defaults] : old.buckets) buckets.try_emplace(name);

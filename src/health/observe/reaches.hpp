@@ -26,6 +26,7 @@ class Reaches {
   void set_usage(const std::optional<wire::Usage>& usage) { own_.usage = usage; }
   void set_settings(const wire::Settings& settings) { own_.settings = settings; }
   void set_limitation(std::string_view limitation) { own_.limitation = limitation; }
+  void set_links(std::vector<wire::LinkReport> links) { own_.links = std::move(links); }
   void set_ring_pending(bool pending) { own_.ring_pending = pending; }
   /// Counts a row that another replica turned out to have lost.
   void on_row_lost(Instant now, port::Outbox& out);

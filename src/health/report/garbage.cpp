@@ -80,6 +80,11 @@ void add_garbage(const port::View& view, port::StatusReply& status) {
     other = {"member", names + " to return"};
     replaced = {"member", names + " to return, a disk to run short, or 'kvcli reclaim'"};
   }
+  for (const port::LinkStatus& link : status.links) {
+    if (link.suspended || link.state == port::LinkStatus::State::running) continue;
+    GarbageWait& wait = link.is_consumer() ? tombstones : expired;
+    wait = {"link", link.title() + " to catch up; 'kvcli reclaim' suspends it, and frees them without waiting"};
+  }
   if (!ring.settled()) tombstones = expired = {"ring_change", "the ring change to end"};
   if (!awaited.empty()) tombstones = expired = hints = wait_for_members(awaited, ring, status);
 

@@ -1,0 +1,70 @@
+#include "health/judge/links.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace starling::health {
+namespace {
+
+constexpr std::uint64_t site_lag_ms_max = 30s / 1ms;
+/// A reader of the feed confirms its position only with its next request.
+constexpr std::uint64_t reader_lag_ms_max = 5min / 1ms;
+
+void add_link_report(const wire::LinkReport& report, port::LinkStatus& link) {
+  using State = port::LinkStatus::State;
+  link.lag_ms = std::max(link.lag_ms.value_or(0), report.lag_ms);
+  link.lag_bytes += report.lag_bytes;
+  link.partitions_behind += std::max(report.catching_up, report.resyncing);
+  // Two members that disagree about who is reachable report on the same partitions.
+  link.partitions_unreported -= std::min(link.partitions_unreported, report.partitions);
+  link.differing_buckets.insert(report.differing_buckets.begin(), report.differing_buckets.end());
+  if (link.problem.empty() || report.refused) link.problem = report.problem;
+
+  if (lags(link)) link.state = std::max(link.state, State::behind);
+  if (link.partitions_behind > 0) link.state = std::max(link.state, State::catching_up);
+  if (!report.problem.empty()) link.state = std::max(link.state, report.refused ? State::refused : State::down);
+}
+
+/// Returns the status of a link or consumer on which nobody has reported.
+port::LinkStatus unreported_link(const auto& entry, port::LinkStatus::Direction direction, const ring::Ring& ring) {
+  port::LinkStatus link{.name = entry.name, .direction = direction, .cluster = entry.cluster};
+  link.suspended = entry.suspended;
+  link.partitions_unreported = ring.partitions();
+  if (entry.suspended) link.state = entry.paused ? port::LinkStatus::State::paused : port::LinkStatus::State::suspended;
+  return link;
+}
+
+}  // namespace
+
+std::vector<port::LinkStatus> judge_links(const Roster& roster, Instant now) {
+  using Direction = port::LinkStatus::Direction;
+  const ring::Ring& ring = roster.ring();
+  std::vector<port::LinkStatus> links;
+  for (const ring::Link& link : ring.policy().sites.links)
+    links.emplace_back(unreported_link(link, Direction::from, ring)).addresses = link.addresses;
+  for (const ring::Consumer& consumer : ring.policy().sites.consumers) {
+    const Direction direction = consumer.is_site() ? Direction::to : Direction::feed;
+    links.emplace_back(unreported_link(consumer, direction, ring)).user = consumer.user;
+  }
+
+  for (const ring::Member& member : ring.members()) {
+    const wire::Reach* reach = roster.reaches.report_of(member.id, now);
+    if (reach == nullptr) continue;
+    for (const wire::LinkReport& report : reach->links) {
+      const auto link = std::ranges::find_if(
+          links, [&](const auto& one) { return one.name == report.name && one.is_consumer() == report.consumer; });
+      if (link == links.end() || report.partitions == 0) continue;
+      add_link_report(report, *link);
+      if (member.id == roster.self) link->own = report;
+    }
+  }
+  for (port::LinkStatus& link : links)
+    if (!link.lag_ms) link.state = std::max(link.state, port::LinkStatus::State::catching_up);
+  return links;
+}
+
+bool lags(const port::LinkStatus& link) {
+  return link.lag_ms > (link.direction == port::LinkStatus::Direction::feed ? reader_lag_ms_max : site_lag_ms_max);
+}
+
+}  // namespace starling::health

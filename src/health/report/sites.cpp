@@ -1,0 +1,78 @@
+#include "health/report/sites.hpp"
+
+#include <fmt/format.h>
+
+#include <set>
+#include <utility>
+
+#include "base/printable.hpp"
+#include "base/words.hpp"
+#include "health/judge/links.hpp"
+#include "membership/node_names.hpp"
+
+namespace starling::health {
+namespace {
+
+/// Returns why a link lags, or where to find out.
+std::string lag_cause(const port::LinkStatus& link) {
+  if (!link.problem.empty()) return link.problem;
+  if (link.direction == port::LinkStatus::Direction::feed)
+    return fmt::format("start its reader, or run 'kvcli feed remove {}'", link.name);
+  if (link.is_consumer()) return "check that site with 'kvcli link list'";
+  if (link.partitions_behind > 0) return fmt::format("{} partitions are catching up", link.partitions_behind);
+  return "check the bandwidth between the sites, and the status of both";
+}
+
+/// Returns the rest of a sentence about the link, or nothing if it works.
+std::string link_fault(const port::LinkStatus& link) {
+  using State = port::LinkStatus::State;
+  if (link.state == State::paused) return fmt::format("is paused: 'kvcli link resume {}' continues it", link.name);
+  if (link.state == State::refused) return "has stopped: " + link.problem;
+  if (link.suspended) return "is suspended until it has caught up, so no garbage waits for it: " + lag_cause(link);
+  if (link.state != State::down && !lags(link)) return {};
+  return fmt::format("is {}{} behind: {}", link.state == State::down ? "down, and " : "",
+                     in_words(std::chrono::milliseconds(link.lag_ms.value_or(0))), lag_cause(link));
+}
+
+void warn_of_link(const port::LinkStatus& link, std::vector<std::string>& warnings) {
+  if (const std::string fault = link_fault(link); !fault.empty()) warnings.push_back(link.title() + " " + fault);
+  std::vector<std::string> buckets;
+  for (const Bytes& bucket : link.differing_buckets) buckets.push_back(fmt::format("'{}'", printable(bucket)));
+  if (buckets.empty()) return;
+  warnings.push_back(
+      fmt::format("site '{}' has other defaults for the bucket{} {}. Defaults do not cross a link: "
+                  "compare 'kvcli bucket list' at both sites, and run 'kvcli bucket set'",
+                  link.name, buckets.size() == 1 ? "" : "s", membership::listed(buckets)));
+}
+
+void add_homes(const ring::Ring& ring, port::StatusReply& status) {
+  const ring::Sites& sites = ring.policy().sites;
+  std::set<std::string> warnings;
+  const auto add = [&](std::optional<Bytes> bucket, const ring::Home& home) {
+    const bool is_here = home.site == ring.cluster() || home.site == ClusterId();
+    const std::string site = is_here ? std::string(ring::own_site_name) : sites.name_of(home.site);
+    status.homes.push_back({std::move(bucket), site, home.moving});
+    if (home.moving)
+      warnings.emplace(
+          "some atomic keys take no writes while their home moves: see 'kvcli link list'. If 'kvcli link promote' was "
+          "interrupted, run it again");
+    if (!is_here && sites.find_link(home.site) == nullptr)
+      warnings.insert(
+          fmt::format("site '{0}' is the home of some atomic keys, but no link copies them from there: "
+                      "add one, or run 'kvcli link promote --from {0}'",
+                      site));
+  };
+  for (const auto& [bucket, home] : sites.homes.buckets) add(bucket, home);
+  add(std::nullopt, sites.homes.others);
+  status.warnings.insert(status.warnings.end(), warnings.begin(), warnings.end());
+}
+
+}  // namespace
+
+void add_sites(const Roster& roster, Instant now, port::StatusReply& status) {
+  status.links = judge_links(roster, now);
+  for (const port::LinkStatus& link : status.links) warn_of_link(link, status.warnings);
+  if (roster.ring().policy().sites.has_other_site()) add_homes(roster.ring(), status);
+}
+
+}  // namespace starling::health

@@ -1,0 +1,90 @@
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+#include "sites_scene.hpp"
+
+namespace starling::sim {
+namespace {
+
+/// Site 1 pulls from site 0.
+struct WatchedLink : SitesScene {
+  using State = port::LinkStatus::State;
+
+  WatchedLink() : SitesScene(2, impatient()) {
+    demand(link({0, 1}));
+    wait_all();
+    run_for(5s);
+  }
+
+  static WorldConfig impatient() {
+    WorldConfig config = small_site();
+    config.node.link_suspend_after = 1min;
+    return config;
+  }
+
+  /// Returns a status with the reports of all members.
+  port::StatusReply status(SiteIndex at) {
+    for (int polls = 0;; ++polls) {
+      auto reply = request<port::StatusReply>(at, port::StatusRequest{}).value();
+      if (reply.links.at(0).partitions_unreported == 0 || polls == 10) return reply;
+      run_for(100ms);
+    }
+  }
+  bool is(SiteIndex at, State state) { return status(at).links.at(0).state == state; }
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(WatchedLink, "both sites report a cut link, suspend it once, and resume it") {
+  CHECK((is(0, State::running) && is(1, State::running)));
+  CHECK(status(0).homes.at(0).site == "here");
+  CHECK(status(1).homes.at(0).site == Wan::name_of(0));
+  const Epoch before = status(0).epoch;
+
+  isolate(1);
+  put(0, 1);
+  run_for(40s);
+  CHECK((is(0, State::behind) && is(1, State::down)));
+  const port::StatusReply source = status(0);
+  CHECK(source.links.at(0).lag_ms.value() >= 39'000);
+  CHECK(source.links.at(0).lag_bytes > 0);
+  CHECK(source.garbage.at(0).waits_for == "link");
+  CHECK(source.problems.empty());
+  CHECK(std::ranges::any_of(source.warnings, [](const std::string& text) { return text.contains("s behind"); }));
+
+  run_for(1min);
+  CHECK((is(0, State::suspended) && is(1, State::suspended)));
+  mend_all();
+  run_for(30s);
+  CHECK((is(0, State::running) && is(1, State::running)));
+  CHECK(status(0).epoch.value == before.value + 2);
+  CHECK(problems() == "");
+}
+
+TEST_CASE_FIXTURE(WatchedLink, "reclaiming suspends only a link that lags") {
+  demand(ask(0, port::RepairNowRequest{.reclaim = true}));
+  run_for(15s);
+  CHECK(noticed(0, port::NoticeKind::link_suspended) == 0);
+  isolate(1);
+  demand(ask(0, port::RepairNowRequest{.reclaim = true}));
+  run_for(25s);
+  CHECK(is(0, State::suspended));
+}
+
+TEST_CASE_FIXTURE(WatchedLink, "a link that is paused at either site delivers only after it is resumed") {
+  for (const SiteIndex at : {SiteIndex{0}, SiteIndex{1}}) {
+    const std::string name = status(at).links.at(0).name;
+    demand(ask(at, port::PolicyRequest{ring::policy_change({ring::SitesChange::Kind::pause, name})}));
+    const OpId value = put(0, at);
+    run_for(15s);
+    CHECK(is(at, State::paused));
+    CHECK(get(1, at).values.empty());
+    demand(ask(at, port::PolicyRequest{ring::policy_change({ring::SitesChange::Kind::resume, name})}));
+    run_for(15s);
+    CHECK(get(1, at).values.contains(value));
+  }
+  CHECK(problems() == "");
+}
+
+}  // namespace starling::sim
