@@ -199,6 +199,14 @@ void send_watch(Task& task, auto request) {
   task.send(Purpose::wait, std::move(request), std::move(on_change));
 }
 
+/// Serves another site. Its polls wait like watches, so they must not hold up its other calls on the connection.
+void send_site_call(Task& task, port::ClientRequest&& request) {
+  task.send(Purpose::wait, std::move(request), [&task](port::ClientReply&& reply) {
+    if (auto allowed = task.guard().check_again(*task.call().method, {}); !allowed) return task.fail(allowed.error());
+    task.finish_with(std::move(reply));
+  });
+}
+
 struct Start {
   Task& task;
   std::optional<std::uint64_t> streamed;
@@ -294,6 +302,7 @@ struct Start {
         direct.request);
     if (auto* policy = std::get_if<port::PolicyRequest>(&direct.request); policy && policy->change.bucket.atomic_items)
       return set_item_kind(task, *policy);
+    if (task.call().method->permission == Permission::link) return send_site_call(task, std::move(direct.request));
     task.forward(std::move(direct.request));
   }
 

@@ -15,7 +15,7 @@ fs = import('fs')
 scripts = ''
 hashes = []
 foreach name : ['elements', 'words', 'names', 'api', 'placement', 'load', 'ring', 'nodes', 'verdict', 'healing', 'cluster',
-                'buckets', 'values', 'listing', 'key', 'data', 'page']
+                'links', 'buckets', 'values', 'listing', 'key', 'data', 'page']
   script = 'http/page' / name + '.js'
   scripts += '<script>' + fs.read(script) + '</script>\n'
   hashes += '"' + fs.hash(script, 'sha256') + '"'
@@ -50,7 +50,7 @@ gateway_lib = static_library('gateway', openapi, page_text,
   'results/cluster.cpp', 'results/keys.cpp', 'results/packer.cpp', 'results/uploads.cpp',
   'handlers/answer.cpp', 'handlers/arguments.cpp', 'handlers/atomic.cpp', 'handlers/backup.cpp', 'handlers/buckets.cpp',
   'handlers/decode.cpp', 'handlers/items.cpp', 'handlers/large.cpp', 'handlers/node.cpp', 'handlers/plain.cpp',
-  'handlers/read_change.cpp', 'handlers/users.cpp',
+  'handlers/links.cpp', 'handlers/read_change.cpp', 'handlers/users.cpp',
   'msgpack/session.cpp', 'text/command.cpp', 'text/session.cpp', 'http/session.cpp',
   'http/codecs/batch.cpp', 'http/codecs/cluster_metrics.cpp', 'http/codecs/codec.cpp', 'http/codecs/control.cpp',
   'http/codecs/metrics.cpp', 'http/codecs/page.cpp', 'http/codecs/pairs.cpp', 'http/codecs/representation.cpp',

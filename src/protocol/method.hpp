@@ -5,7 +5,7 @@
 namespace starling::protocol {
 
 /// What a caller needs. `none` needs no login, and `login` no grant.
-enum class Permission : std::uint8_t { none, login, read, write, monitor, backup, admin };
+enum class Permission : std::uint8_t { none, login, read, write, monitor, backup, admin, link };
 
 /// Whether a method writes, which decides what a client does after an attempt without an answer.
 enum class Effect : std::uint8_t {

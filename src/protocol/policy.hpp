@@ -50,7 +50,8 @@ inline constexpr Option read_all{.name = "read_all", .type = Type::flag, .since 
 inline constexpr Option write_all{.name = "write_all", .type = Type::flag, .since = "0.4.0",
     .help = "Permission to read and write every bucket", .flag = "--write-all"};
 inline constexpr Option roles{.name = "roles", .type = Type::list, .since = "0.4.0",
-    .help = "Any of monitor (see status and metrics), backup (back up and restore) and admin (everything)",
+    .help = "Any of monitor (see status and metrics), backup (back up and restore), link (pull all data as another "
+            "site) and admin (everything)",
     .max = granted_max, .flag = "--role"};
 
 inline constexpr Options grant_options{&read_buckets, &write_buckets, &read_all, &write_all, &roles, &timeout_ms};

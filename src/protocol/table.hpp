@@ -2,6 +2,7 @@
 
 #include "protocol/items.hpp"
 #include "protocol/large.hpp"
+#include "protocol/links.hpp"
 #include "protocol/policy.hpp"
 
 /// The method table: the one declaration of each method and option of the client protocols. The gateway, the clients
@@ -18,7 +19,7 @@ consteval auto concatenate(const Method (&... families)[sizes]) {
 
 /// Lists the busiest methods first, because it is searched in order.
 inline constexpr auto methods = concatenate(plain_methods, atomic_methods, item_methods, large_methods, backup_methods,
-                                            cluster_methods, policy_methods);
+                                            cluster_methods, policy_methods, link_methods);
 
 /// What `hello` lists, so that clients can tell releases apart.
 inline constexpr std::string_view features[]{"errors.map",    "kv.scan",      "request_id",   "cluster.init",

@@ -89,6 +89,7 @@ class OpenApi(secured.SecuredTest):
         self.refusals(first)
         self.users()
         self.recovery()
+        self.links()
         self.degraded_cluster()
         self.assertEqual(set(openapi_checker.promises()) - self.seen, set())
 
@@ -318,6 +319,23 @@ class OpenApi(secured.SecuredTest):
     def reports(self, node):
         for path in ("/v1/cluster/status", "/v1/cluster/members", "/v1/cluster/ring", "/v1/node/info", "/v2/members"):
             self.tries(node, 200, "GET", path)
+
+    def links(self):
+        west, east = (self.http_node(name, cluster__partitions=8).start("ready:") for name in ("west", "east"))
+        link = {"name": "west"}
+        for verb in ("add", "set"):
+            self.tries(east, 200, "POST", f"/v1/link/{verb}", link | {"addresses": [west.address]})
+        self.tries(east, 200, "PUT", "/v2/kv/k", b"only here")
+        for verb in ("wait", "verify"):
+            cursor = ""
+            while cursor := self.json(east, 200, "POST", f"/v1/link/{verb}", link | {"cursor": cursor})["cursor"]:
+                pass
+        self.tries(east, 200, "POST", "/v1/link/promote", {"buckets": ["locks"]})
+        self.tries(east, 200, "POST", "/v1/feed/add", {"name": "search"})
+        self.reports(east)
+        self.tries(east, 200, "POST", "/v1/feed/remove", {"name": "search"})
+        for verb in ("suspend", "resume", "remove"):
+            self.tries(east, 200, "POST", f"/v1/link/{verb}", link)
 
     def degraded_cluster(self):
         """One node of three dies while writes go on, and then another."""

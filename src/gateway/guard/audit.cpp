@@ -36,6 +36,33 @@ std::string summary_of(const ring::User& user) {
   return text;
 }
 
+std::string summary_of(const ring::SitesChange& change) {
+  std::string text = change.name;
+  if (change.scope == ring::SitesChange::Scope::link) text += " direction=from";
+  if (change.scope == ring::SitesChange::Scope::consumer) text += " direction=to";
+  if (!change.user.empty()) text += " user=" + change.user;
+  return text;
+}
+
+/// Returns the arguments of a command that asks another site, without the login.
+std::vector<std::string> link_arguments(const port::ClientRequest& request) {
+  std::vector<std::string> words;
+  if (const auto* add = std::get_if<port::LinkAddRequest>(&request)) {
+    words.push_back(add->name);
+    if (!add->home.empty()) words.push_back("home=" + add->home);
+    for (const std::string& address : add->endpoint.addresses) words.push_back(address);
+  } else if (const auto* verify = std::get_if<port::LinkVerifyRequest>(&request)) {
+    words.push_back(verify->name);
+    if (verify->repair) words.emplace_back("repair");
+  } else if (const auto* promote = std::get_if<port::PromoteRequest>(&request)) {
+    if (promote->force) words.emplace_back("force");
+    if (promote->all) words.emplace_back("all");
+    if (!promote->from.empty()) words.push_back("from=" + promote->from);
+    for (const Bytes& bucket : promote->buckets) words.push_back("bucket=" + bucket);
+  }
+  return words;
+}
+
 std::string audit_subject(const Action& action) {
   if (const auto* abort = std::get_if<op::UploadsAbort>(&action))
     return to_hex(abort->upload.begun.unix_ms) + to_hex(abort->upload.chance);
@@ -43,9 +70,10 @@ std::string audit_subject(const Action& action) {
   if (direct == nullptr) return {};
   if (const auto* policy = std::get_if<port::PolicyRequest>(&direct->request)) {
     const ring::PolicyChange& change = policy->change;
+    if (change.sites) return summary_of(*change.sites);
     return change.kind == ring::PolicyChange::Kind::set_bucket ? summary_of(change.bucket) : summary_of(change.user);
   }
-  std::vector<std::string> words;
+  std::vector<std::string> words = link_arguments(direct->request);
   if (const auto* init = std::get_if<port::InitRequest>(&direct->request))
     for (const Address& peer : init->peers) words.push_back(to_string(peer));
   if (const auto* change = std::get_if<port::ChangeRequest>(&direct->request)) {
@@ -70,6 +98,8 @@ void audit_bulk_access(const Guard& guard, const Call& call, const Action& actio
   } else if (const auto* deletion = std::get_if<op::DeleteRange>(&action)) {
     const ring::ItemNames names = ring::split_item(deletion->range.collection).value();
     guard.audit(Kind::clear, method.name, names.bucket, {}, names.collection.substr(0, audit_subject_bytes_max));
+  } else if (method.permission == Permission::link) {
+    guard.audit(Kind::export_all, method.name);
   } else if (method.permission == Permission::backup) {
     const auto* direct = std::get_if<op::Direct>(&action);
     const bool ends_backup = direct != nullptr && std::holds_alternative<port::BackupFinishedRequest>(direct->request);

@@ -23,6 +23,7 @@ bool allows(const Account& account, Permission permission, std::optional<BytesVi
     case Permission::write: return writes();
     case Permission::monitor: return account.monitor;
     case Permission::backup: return account.backup;
+    case Permission::link: return account.link;
     case Permission::admin: break;
   }
   return false;
@@ -54,6 +55,7 @@ std::string denial(const Account& account, const Method& method, std::optional<B
   if (method.permission != Permission::read && method.permission != Permission::write) {
     const std::string_view role = method.permission == Permission::monitor  ? "monitor"
                                   : method.permission == Permission::backup ? "backup"
+                                  : method.permission == Permission::link   ? "link"
                                                                             : "admin";
     return lacks(fmt::format("lacks the role {}, which {} needs", role, method.name), fmt::format("--role {}", role));
   }

@@ -12,6 +12,7 @@
 #include "gateway/results/keys.hpp"
 #include "gateway/results/uploads.hpp"
 #include "protocol/results/cluster.hpp"
+#include "protocol/results/links.hpp"
 
 namespace starling::gateway {
 
@@ -92,6 +93,12 @@ class ResultPacker {
   void operator()(const port::ChangeReply& reply) { pack_as(packer_, results::Change(), reply); }
   void operator()(const port::PolicyReply& reply) { pack_as(packer_, results::PolicyChange(), reply); }
   void operator()(const port::BackupReply& reply) { pack_as(packer_, results::StoredPage(), reply); }
+
+  void operator()(const port::SiteReply& reply) { pack_bin(packer_, reply.payload); }
+  void operator()(const port::LinkAddReply& reply) { pack_as(packer_, results::LinkAdded(), reply); }
+  void operator()(const port::LinkWaitReply& reply) { pack_as(packer_, results::LinkProgress(), reply); }
+  void operator()(const port::LinkVerifyReply& reply) { pack_comparison(packer_, reply); }
+  void operator()(const port::PromoteReply& reply) { pack_as(packer_, results::Promoted(), reply); }
 
   void operator()(const Done&) { packer_.pack_nil(); }
   void operator()(const Data& data) { pack_bin(packer_, data.bytes); }

@@ -50,7 +50,8 @@ ring::Grants read_grants(Arguments& arguments) {
   for (const UserRole& role : user_roles) grants.*role.granted = named.erase(Bytes(role.name)) > 0;
   if (!named.empty())
     arguments.fail(ErrorCode::invalid,
-                   fmt::format("there is no role {}: use monitor, backup or admin", gateway::quoted(*named.begin())));
+                   fmt::format("there is no role {}: use monitor, backup, link or admin",
+                               gateway::quoted(*named.begin())));
   return grants;
 }
 

@@ -24,9 +24,9 @@ struct UserRole {
   bool ring::Grants::*granted;
 };
 inline constexpr auto& role_names = protocol::results::Role::words;
-inline constexpr std::array user_roles{UserRole{role_names[0], &ring::Grants::monitor},
-                                       UserRole{role_names[1], &ring::Grants::backup},
-                                       UserRole{role_names[2], &ring::Grants::admin}};
+inline constexpr std::array user_roles{
+    UserRole{role_names[0], &ring::Grants::monitor}, UserRole{role_names[1], &ring::Grants::backup},
+    UserRole{role_names[2], &ring::Grants::admin}, UserRole{role_names[3], &ring::Grants::link}};
 static_assert(user_roles.size() == role_names.size());
 
 }  // namespace starling::gateway

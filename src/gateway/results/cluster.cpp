@@ -135,6 +135,15 @@ struct UsersView {
   std::vector<UserView> users{};
 };
 
+struct ComparisonView : port::LinkVerifyReply {
+  struct DifferenceView {
+    ring::Key key;
+    bool atomic{};
+    Difference::Kind kind{};
+  };
+  std::vector<DifferenceView> views{};
+};
+
 }  // namespace
 
 void pack_hello(wire::Packer& packer, const port::InfoReply& info, std::string_view user) {
@@ -188,6 +197,14 @@ void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply) {
                                        : BucketView{name, defaults});
   }
   pack_as(packer, results::BucketList(), list);
+}
+
+void pack_comparison(wire::Packer& packer, const port::LinkVerifyReply& reply) {
+  ComparisonView comparison{reply};
+  for (const auto& difference : reply.differences)
+    if (const auto key = ring::Key::from_bytes(difference.key))
+      comparison.views.push_back({*key, ring::is_register(key->kind), difference.kind});
+  pack_as(packer, results::LinkComparison(), comparison);
 }
 
 void pack_users(wire::Packer& packer, const port::UsersReply& reply) {

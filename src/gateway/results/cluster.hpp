@@ -15,6 +15,7 @@ void pack_members(wire::Packer& packer, const port::MembersReply& reply);
 void pack_ring(wire::Packer& packer, const port::RingReply& reply);
 void pack_status(wire::Packer& packer, const port::StatusReply& reply);
 void pack_buckets(wire::Packer& packer, const port::BucketsReply& reply);
+void pack_comparison(wire::Packer& packer, const port::LinkVerifyReply& reply);
 void pack_users(wire::Packer& packer, const port::UsersReply& reply);
 
 }  // namespace starling::gateway

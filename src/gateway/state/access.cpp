@@ -17,7 +17,8 @@ Account account_of(const ring::User& user) {
           .write_all = grants.write_all,
           .monitor = grants.monitor,
           .backup = grants.backup,
-          .admin = grants.admin};
+          .admin = grants.admin,
+          .link = grants.link};
 }
 
 }  // namespace

@@ -75,6 +75,7 @@ struct Account {
   bool monitor{};
   bool backup{};
   bool admin{};
+  bool link{};
   bool key_holder{};
 };
 

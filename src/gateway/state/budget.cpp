@@ -14,6 +14,7 @@ std::size_t carried_by(const T& one) {
   if constexpr (requires { one.value.size(); }) return one.value.size();
   if constexpr (requires { one.state.size(); }) return one.state.size();
   if constexpr (requires { one.position.size(); }) return one.position.size();
+  if constexpr (requires { one.payload.size(); }) return one.payload.size();
   if constexpr (requires { one.operation; }) return one.operation.value.size() + one.operation.receipts.size();
   if constexpr (std::same_as<T, op::Direct>) return payload_of(one.request);
   std::size_t size = 0;

@@ -17,7 +17,7 @@ struct Compression : Word {
 
 /// A permission that is not limited to buckets.
 struct Role : Word {
-  static constexpr std::array words{"monitor", "backup", "admin"};
+  static constexpr std::array words{"monitor", "backup", "admin", "link"};
 };
 
 /// The BLAKE2b-256 hash of a token: a string of 64 hex digits.

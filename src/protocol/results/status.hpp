@@ -1,6 +1,7 @@
 #pragma once
 
 #include "protocol/results/field.hpp"
+#include "protocol/results/links.hpp"
 
 /// The results that describe the cluster: its members, its ring and its health.
 namespace starling::protocol::results {
@@ -283,6 +284,10 @@ struct Status : Map {
     FIELD("load", ClusterLoad, if_set, "0.6.0", from.load, to.load, "Absent if no member has reported its load");
     FIELD("events", Array<ClusterEvent>, unless_empty, "0.6.0", from.events, to.events,
           "Up to 100 recent events, oldest first");
+    FIELD("links", Array<Link>, unless_empty, "0.6.0", from.links, to.links,
+          "The links from and to other sites, and the consumers of the change feed");
+    FIELD("homes", Array<Home>, unless_empty, "0.6.0", from.homes, to.homes,
+          "The homes of atomic keys, if there are other sites");
   }
 };
 

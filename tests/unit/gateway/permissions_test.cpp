@@ -17,7 +17,7 @@ using Via = Caller::Via;
 /// The users of SampleStore::secure() who may call each method, besides "admin" and "key". Stated here, and not derived
 /// from the table's permissions, so that a new method needs a decision.
 std::map<std::string, Names> expected_callers() {
-  const Names everybody = "backup monitor nothing other read_all reader write_all writer";
+  const Names everybody = "backup monitor nothing other read_all reader write_all writer yonder";
   const std::vector<std::pair<Names, Names>> rows{
       {"ping hello cluster.ring cluster.http_members node.documents node.info node.health node.ready bucket.list",
        everybody},
@@ -34,7 +34,9 @@ std::map<std::string, Names> expected_callers() {
       {"backup.summary backup.read_ranges backup.finished backup.delete backup.atomic_get backup.atomic_delete",
        "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics", "monitor"},
-      {"cluster.can_stop", "monitor"},
+      {"cluster.can_stop link.wait", "monitor"},
+      {"link.call", "yonder"},
+      {"link.add link.set link.suspend link.resume link.remove link.verify link.promote feed.add feed.remove", ""},
       {"cluster.relabel cluster.regroup cluster.recover cluster.replicas cluster.reconcile", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
       {"cluster.finish_upgrade cluster.reclaim repair.now uploads.abort uploads.sweep bucket.set", ""},
@@ -98,7 +100,7 @@ void check_matrix(SecurityMode mode) {
   earlier.users.push_back({"removed", hash_token("stl_removed"), {}, {.admin = true}});
   prepared.gateway.access.set_policy(earlier);
   prepared.secure(mode);
-  Names users = "wrong removed key admin backup monitor nothing other read_all reader write_all writer";
+  Names users = "wrong removed key admin backup monitor nothing other read_all reader write_all writer yonder";
   users.emplace_back();
   for (const Sample& sample : prepared.samples()) {
     const std::string name(sample.method->name);

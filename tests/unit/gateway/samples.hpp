@@ -45,7 +45,7 @@ struct SampleStore : TinyStore {
         {"monitor", {.monitor = true}},  {"nothing", {}},
         {"other", {.write = {"other"}}}, {"read_all", {.read_all = true}},
         {"reader", {.read = {""}}},      {"write_all", {.write_all = true}},
-        {"writer", {.write = {""}}}};
+        {"writer", {.write = {""}}},     {"yonder", {.link = true}}};
     policy = {.upgrade = ring::Upgrade::to_0_4, .secret = Secret{7}};
     for (const auto& [name, grants] : users) policy.users.push_back({name, hash_token("stl_" + name), {}, grants});
     gateway.access.set_policy(policy);
@@ -120,7 +120,7 @@ struct SampleStore : TinyStore {
     if (name == "key" && method.permission == Permission::backup) return bin(key.bytes);
     if (name == "keys" || name == "nodes") return array("film", "other");
     if (name == "items") return array(array("a", "1"), array("b", "2"));
-    if (name == "peers") return array("127.0.0.1:4702");
+    if (name == "peers" || name == "addresses") return array("127.0.0.1:4702");
     if (name == "upload") return bin(encode(open));
     if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
     if (name == "handle") return bin(signer().handle(manifest));

@@ -69,6 +69,11 @@ struct StoreNode {
   static port::BackupReply canned(const port::BackupScanRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
   static port::PolicyReply canned(const port::PolicyRequest&) { return {}; }
+  static port::SiteReply canned(const port::SiteRequest&) { return {}; }
+  static port::LinkAddReply canned(const port::LinkAddRequest&) { return {}; }
+  static port::LinkWaitReply canned(const port::LinkWaitRequest&) { return {}; }
+  static port::LinkVerifyReply canned(const port::LinkVerifyRequest&) { return {}; }
+  static port::PromoteReply canned(const port::PromoteRequest&) { return {}; }
   static port::UsersReply canned(const port::UsersRequest&) { return {}; }
   static port::BucketsReply canned(const port::BucketsRequest&) {
     return {{{"other", {.replace = true}}}, std::vector<wire::BucketSize>{{"other", 7, 90}}};

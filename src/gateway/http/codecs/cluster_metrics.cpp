@@ -33,6 +33,26 @@ Metric members_by_state(const port::StatusReply& status) {
   return members;
 }
 
+void append_link_metrics(std::vector<Metric>& metrics, const std::vector<port::LinkStatus>& links) {
+  Metric lag{"starling_link_lag_seconds",
+             "All older writes have crossed the link, in the partitions that this node reports on.",
+             Metric::Type::gauge,
+             {}};
+  Metric bytes{"starling_link_lag_bytes",
+               "Estimated data that has yet to cross the link, in the partitions that this node reports on.",
+               Metric::Type::gauge,
+               {}};
+  Metric suspended{"starling_link_suspended", "1 while the link is suspended or paused.", Metric::Type::gauge, {}};
+  for (const port::LinkStatus& link : links) {
+    const std::string direction(word_of(protocol::results::LinkDirection(), link.direction));
+    const Metric::Labels labels{{"link", link.name}, {"direction", direction}};
+    lag.samples.push_back({labels, number(link.own.lag_ms) / 1000});
+    bytes.samples.push_back({labels, number(link.own.lag_bytes)});
+    suspended.samples.push_back({labels, number(link.suspended ? 1 : 0)});
+  }
+  metrics.insert(metrics.end(), {lag, bytes, suspended});
+}
+
 std::string name_of_peer(const RepairStatusReply::Peer& peer) {
   return peer.name.empty() ? to_string(peer.node) : peer.name;
 }
@@ -58,6 +78,7 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
   if (status.backup_age_ms)
     metrics.push_back(port::gauge("starling_backup_age_seconds", "Time since the last complete backup began.",
                                   number(*status.backup_age_ms) / 1000));
+  if (!status.links.empty()) append_link_metrics(metrics, status.links);
   metrics.push_back(members_by_state(status));
   Metric garbage{"starling_garbage",
                  "Rows on this node, and chunk bytes in the cluster, that wait to be reclaimed.",

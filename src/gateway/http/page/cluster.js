@@ -49,6 +49,7 @@ function showCluster(status, ring) {
   showChange(status.change, nodes);
   showRing(ring, nodes, status.change);
   showMembers(status, ring, nodes);
+  showLinks(status);
   showLoad(status.load, nodes);
   showEvents(status.events ?? []);
   showRepair(status, nodes);

@@ -29,11 +29,17 @@
 /** @typedef {{time_ms: number, text: string}} ClusterEvent */
 /** @typedef {{bucket: Bytes, name?: Bytes, items: number, bytes: number}} CollectionSize */
 /**
+ * @typedef {{name: string, direction: "from" | "to" | "feed", state: string, lag_ms?: number, lag_bytes: number,
+ *   partitions_behind: number, partitions_unreported: number}} SiteLink
+ */
+/** @typedef {{bucket?: Bytes, site: string, moving: boolean}} Home */
+/**
  * @typedef {{ready: boolean, replicas: number, partitions: number, partitions_below_quorum: number,
  *   partitions_degraded: number, failures_tolerated?: number, members: Member[], change: Change | null,
  *   waiting: {node: string, name: string, peer: string}[], problems: Problem[], warnings?: string[],
  *   garbage: {kind: string, text: string}[], others: {node: string, missed: string[]}[], backup_age_ms?: number,
- *   upgrade_pending: boolean, collections?: CollectionSize[], load?: Load, events?: ClusterEvent[]}} Status
+ *   upgrade_pending: boolean, collections?: CollectionSize[], load?: Load, events?: ClusterEvent[],
+ *   links?: SiteLink[], homes?: Home[]}} Status
  */
 
 /**

@@ -50,6 +50,15 @@ function remoteTrouble(nodes) {
   return { tone: "warn", headline, lead: "The counts are below. The clients' errors name the cause." };
 }
 
+/** @param {Status} status @returns {Verdict | undefined} */
+function linkTrouble({ links = [] }) {
+  const link = links.find(({ state }) => state !== "running");
+  if (!link) return undefined;
+  const way = link.direction === "from" ? "from" : "to";
+  const headline = `The link ${way} ${link.name} is ${link.state.replace("_", " ")}.`;
+  return { tone: "warn", headline, lead: "This cluster itself is well." };
+}
+
 /** @param {Change} change @param {ShownNode[]} nodes @returns {Verdict} */
 function changeVerdict(change, nodes) {
   const parts = /** @type {const} */ (["joining", "leaving"]).flatMap((standing) => {
@@ -74,7 +83,7 @@ function verdictOf(status, ring, nodes) {
   if (first && first.what.length > HEADLINE_LENGTH_MAX)
     return { tone, headline: "Not all is well.", lead: quorumSentence(status) };
   if (first) return { tone, headline: sentence(first.what), lead: sentence(first.advice) };
-  const trouble = remoteTrouble(nodes);
+  const trouble = remoteTrouble(nodes) ?? linkTrouble(status);
   if (trouble) return trouble;
   if (status.change) return changeVerdict(status.change, nodes);
 
