@@ -52,6 +52,7 @@ enum class ErrorCode {
   connection_lost,    ///< no node could be reached, or the client was closed
   unauthenticated,    ///< the login is missing or not valid, or the node is not trusted
   position_expired,   ///< a watch must start again, with an empty copy and without a position
+  not_home,           ///< another site writes the bucket's atomic keys
 };
 
 /// The protocol's word for a code: "NOT_FOUND".

@@ -176,6 +176,35 @@ struct Problem {
   using Bindings = BoundMembers<&Problem::what, &Problem::advice>;
 };
 
+/// One direction between this cluster and another site, or a consumer of the change feed.
+struct LinkStatus {
+  std::string name{};
+  std::string direction{};  ///< "from", "to" or "feed"
+  std::string cluster{};
+  std::vector<std::string> addresses{};
+  std::string user{};
+  std::string state{};  ///< "running", "behind", "catching_up", "down", "suspended", "refused" or "paused"
+  std::optional<std::chrono::milliseconds> lag{};  ///< a lower bound while partitions are behind or unreported
+  std::uint64_t lag_bytes{};
+  std::uint32_t partitions_behind{};
+  std::uint32_t partitions_unreported{};
+  std::string problem{};
+
+  using Bindings =
+      BoundMembers<&LinkStatus::name, &LinkStatus::direction, &LinkStatus::cluster, &LinkStatus::addresses,
+                   &LinkStatus::user, &LinkStatus::state, &LinkStatus::lag, &LinkStatus::lag_bytes,
+                   &LinkStatus::partitions_behind, &LinkStatus::partitions_unreported, &LinkStatus::problem>;
+};
+
+/// The site that writes a bucket's atomic keys and items.
+struct HomeStatus {
+  std::optional<std::string> bucket{};  ///< absent: all other buckets
+  std::string site{};                   ///< "here", or the name of another site
+  bool moving{};
+
+  using Bindings = BoundMembers<&HomeStatus::bucket, &HomeStatus::site, &HomeStatus::moving>;
+};
+
 struct Status {
   bool ready{};
   std::string cluster_id{};
@@ -213,6 +242,8 @@ struct Status {
   std::vector<CollectionSize> collections{};  ///< only large ones, the largest first
   std::optional<RequestLoad> load{};          ///< of all members that have reported
   std::vector<ClusterEvent> events{};         ///< the latest 100, oldest first
+  std::vector<LinkStatus> links{};
+  std::vector<HomeStatus> homes{};  ///< empty without other sites
 
   using Bindings =
       BoundMembers<&Status::ready, &Status::cluster_id, &Status::epoch, &Status::replicas, &Status::partitions,

@@ -23,7 +23,7 @@ struct Grants {
   std::set<std::string> write{};
   bool read_all{};  ///< every bucket, also future ones
   bool write_all{};
-  std::set<std::string> roles{};  ///< "monitor", "backup", "admin"
+  std::set<std::string> roles{};  ///< "monitor", "backup", "admin", "link"
   friend bool operator==(const Grants&, const Grants&) = default;
 
   using Bindings = BoundMembers<&Grants::read, &Grants::write, &Grants::read_all, &Grants::write_all, &Grants::roles>;

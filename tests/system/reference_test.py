@@ -13,7 +13,7 @@ SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PAGES = SOURCE / "docs/reference"
 # These need other nodes, a Redis server or an upload. Here they may fail, but not with a usage error.
 MAY_FAIL = re.compile(r"cluster (init|can-stop|plan|join|leave|remove|replace|replicas|abort|recover)|import-redis"
-                      r"|uploads abort")
+                      r"|uploads abort|link (?!list)")
 
 
 class Pages(secured.SecuredTest):
@@ -23,6 +23,7 @@ class Pages(secured.SecuredTest):
     def test_metrics_have_the_documented_types_labels_and_help(self):
         node, *_ = self.cluster()
         login = self.add_user(node, "monitor", "--role", "monitor", "--expires", "1h")
+        self.kvcli(node, "feed", "add", "search")
         self.kvcli(node, "-w", "all", "put", "key", "value")
         request = urllib.request.Request(f"https://{node.http}/metrics",
                                          headers={"Authorization": f"Bearer {login.token}"})
@@ -42,6 +43,7 @@ class Examples(secured.SecuredTest):
         (self.root / "film.mp4").write_text("film")
         (self.root / "nightly-report").symlink_to("/bin/true")
         self.new_key("new.key")
+        self.kvcli(node, "user", "add", "east", "--role", "link", "-o", "west.login")
         subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=app -keyout app.key -out app.pem".split(),
                        cwd=self.root, capture_output=True, check=True)
         (self.root / "ca.pem").symlink_to("app.pem")

@@ -17,6 +17,7 @@
 #include "kvcli/security/commands.hpp"
 #include "kvcli/shell/shell.hpp"
 #include "kvcli/shell/shell_words.hpp"
+#include "kvcli/sites/commands.hpp"
 
 namespace starling::cli {
 namespace {
@@ -74,6 +75,8 @@ void add_commands(const Builder& build) {
   add_cluster_commands(build);
   add_repair_commands(build);
   list_under(build.app, "running a cluster");
+  add_site_commands(build);
+  list_under(build.app, "several sites and the change feed");
   add_security_commands(build);
   list_under(build.app, "security");
 }
@@ -155,6 +158,20 @@ constexpr std::pair<std::string_view, std::string_view> command_examples[]{
     {"cluster upgrade finish", "cluster upgrade finish"},
     {"repair status", "repair status"},
     {"repair now", "repair now --partition 17"},
+    {"link add", "link add west 10.0.0.1:4701 10.0.0.2:4701 --link-login west.login"},
+    {"link set", "link set west --link-login west.login"},
+    {"link suspend", "link suspend west"},
+    {"link resume", "link resume west"},
+    {"link remove", "link remove west"},
+    {"link remove", "link remove west --direction from"},
+    {"link list", "link list"},
+    {"link wait", "link wait west --for 1m"},
+    {"link verify", "link verify west"},
+    {"link promote", "link promote locks sessions"},
+    {"link promote", "link promote --from west --force"},
+    {"feed add", "feed add search"},
+    {"feed remove", "feed remove search"},
+    {"feed list", "feed list"},
     {"security init", "security init cluster.key"},
     {"security ca", "--cluster-key cluster.key security ca"},
     {"security update-login", "--cluster-key new.key security update-login shop.login"},

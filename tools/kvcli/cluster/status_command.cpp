@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <map>
-#include <thread>
 
 #include "base/words.hpp"
 #include "kvcli/cluster/change_words.hpp"
@@ -14,6 +13,8 @@
 #include "kvcli/output/output.hpp"
 #include "kvcli/security/security_status.hpp"
 #include "kvcli/security/token_times.hpp"
+#include "kvcli/session/full_status.hpp"
+#include "kvcli/sites/commands.hpp"
 
 /// status: the cluster as one of its nodes sees it, on one screen.
 namespace starling::cli {
@@ -137,16 +138,6 @@ void print_collections(const api::Status& status) {
   table.print();
 }
 
-/// Asks again for up to 0.3 s while a live member's usage is missing: the first request makes the node poll the others.
-api::Result<api::Status> status_with_usage(api::Client& client) {
-  const auto is_missing = [](const api::Member& one) { return one.in_ring && one.state == "alive" && !one.usage; };
-  for (auto pause = 10ms;; pause *= 2) {
-    api::Result<api::Status> reply = client.status();
-    if (!reply || pause > 160ms || std::ranges::none_of(reply->members, is_missing)) return reply;
-    std::this_thread::sleep_for(pause);
-  }
-}
-
 void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads) {
   Json json = json_of(status);
   json["uploads"] = json_of(uploads);
@@ -203,7 +194,11 @@ bool all_well(const api::Status& status) {
 }
 
 void print_status(const api::Status& status, const api::RingInfo& ring) {
-  print_line(all_well(status) ? "All is well." : "Not all is well.");
+  const bool links_run = std::ranges::all_of(status.links, [](const auto& link) { return link.state == "running"; });
+  if (all_well(status))
+    print_line(links_run ? "All is well." : "This cluster is well, but not all its links are in step.");
+  else
+    print_line("Not all is well.");
   if (status.epoch > 0) {
     print_line(fmt::format("Cluster {}, ring {}, {}: {}.", status.cluster_id, status.epoch,
                            replicas_in_words(status, ring), service_in_words(status)));
@@ -218,6 +213,10 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_machines(status.members);
   print_usage(status.members);
   print_load(status);
+  if (!status.links.empty()) {
+    print_line("");
+    print_links(status.links);
+  }
   print_collections(status);
   print_compression(status.members);
   print_backup(status);

@@ -43,6 +43,8 @@ void add_values(Candidates& found, const Place& place, Session& session, const s
     found.words = wants_newcomers(place) ? newcomers(session) : members(session);
   } else if (form.starts_with("HOST:PORT") && place.command->get_name() != "init") {
     found.words = client_addresses(session);
+  } else if (form == "SITE") {
+    found.words = site_names(session);
   } else if (form == "USER") {
     found.words = user_names(session);
   } else if (form == "COLLECTION") {

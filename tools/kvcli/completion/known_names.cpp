@@ -80,6 +80,13 @@ std::vector<Candidate> client_addresses(Session& session) {
   return found;
 }
 
+std::vector<Candidate> site_names(Session& session) {
+  std::vector<Candidate> found;
+  for (const api::LinkStatus& link : status_of(session).links)
+    if (std::ranges::count(found, link.name, &Candidate::word) == 0) found.push_back({link.name, link.state});
+  return found;
+}
+
 std::vector<Candidate> user_names(Session& session) {
   api::Client* client = client_of(session);
   if (client == nullptr) return {};

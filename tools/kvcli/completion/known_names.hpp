@@ -14,6 +14,7 @@ std::vector<Candidate> members(Session& session);
 std::vector<Candidate> newcomers(Session& session);
 /// Returns the members' client addresses.
 std::vector<Candidate> client_addresses(Session& session);
+std::vector<Candidate> site_names(Session& session);
 std::vector<Candidate> user_names(Session& session);
 /// Returns some of the bucket's keys with this prefix.
 std::vector<Candidate> keys(Session& session, const std::string& begun);

@@ -6,6 +6,8 @@
 /// The documents about buckets, users, key files and the cluster.
 namespace starling::cli::documents {
 
+using results::Home, results::Link;
+
 // A bucket's defaults in words, for its document and for the table.
 struct BucketWords {
   explicit BucketWords(const api::BucketDefaults& defaults)
@@ -51,7 +53,7 @@ struct PolicySubject {
   const std::vector<std::string>* warnings{};
 };
 
-/// The output of `bucket set`, `cluster upgrade finish` and the commands that change a user.
+/// The output of `bucket set`, `cluster upgrade finish` and the commands that change a user, link or consumer.
 struct PolicyReport : Document {
   static void fields(Fields& visit, const PolicySubject& subject, const api::PolicyReport& report) {
     JSON_FIELD("name", Bytes, if_set, subject.bucket, "Only from `bucket set`: the bucket");
@@ -93,6 +95,14 @@ struct Placement : Document {
     JSON_FIELD("token", Text, always, token, "Its place on the ring");
     JSON_FIELD("partition", Number, always, partition, "The number of its partition");
     JSON_FIELD("replicas", Array<Text>, always, replicas, "The name of each replica, or its id if it has none");
+  }
+};
+
+/// The output of `link list` and `feed list`.
+struct LinkList : Document {
+  static void fields(Fields& visit, const api::Status& status) {
+    JSON_FIELD("links", Array<Link>, always, status.links, "The links and consumers");
+    JSON_FIELD("homes", Array<Home>, always, status.homes, "The homes of atomic keys; empty from `feed list`");
   }
 };
 

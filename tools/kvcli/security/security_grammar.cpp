@@ -26,8 +26,8 @@ void add_grant_flags(CLI::App* command, const protocol::Method& method, api::Gra
     flag->type_name("BUCKET")->description(flag->get_description() + ", '' is the default bucket");
   flag_of(command, protocol::roles)
       ->delimiter(',')
-      ->check(tools::one_of({"monitor", "backup", "admin"}))
-      ->option_text("monitor|backup|admin");
+      ->check(tools::one_of({"monitor", "backup", "link", "admin"}))
+      ->option_text("monitor|backup|link|admin");
 }
 
 void add_login_output(CLI::App* command, std::string& file, const std::string& help) {

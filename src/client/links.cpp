@@ -1,0 +1,78 @@
+#include "starling/links.hpp"
+
+#include "client/implementation.hpp"
+
+namespace starling::api {
+namespace {
+
+/// Outlasts the node's own attempts to reach the other site, so that its more precise error arrives.
+constexpr milliseconds site_command_timeout{65'000};
+
+}  // namespace
+
+Result<LinkAdded> Links::add(std::string_view name, const LinkSource& source, std::string_view home) {
+  auto call = client_.impl_->new_call(protocol::method("link.add"), {name, std::span(source.addresses)}, {},
+                                      site_command_timeout);
+  call->request.add(protocol::site_login, source.login_text);
+  call->request.add(protocol::first_home, home);
+  return client_.impl_->run<LinkAdded>(std::move(call));
+}
+
+Result<LinkAdded> Links::set(std::string_view name, const LinkSource& source) {
+  auto call = client_.impl_->new_call(protocol::method("link.set"), {name, std::span(source.addresses)}, {},
+                                      site_command_timeout);
+  call->request.add(protocol::site_login, source.login_text);
+  return client_.impl_->run<LinkAdded>(std::move(call));
+}
+
+Result<PolicyReport> Links::change(std::string_view method, std::string_view name, std::string_view direction) {
+  auto call = client_.impl_->new_call(*protocol::find_method(method), {name});
+  call->request.add(protocol::link_direction, direction);
+  return client_.impl_->run<PolicyReport>(std::move(call));
+}
+
+Result<PolicyReport> Links::suspend(std::string_view name, std::string_view direction) {
+  return change("link.suspend", name, direction);
+}
+
+Result<PolicyReport> Links::resume(std::string_view name, std::string_view direction) {
+  return change("link.resume", name, direction);
+}
+
+Result<PolicyReport> Links::remove(std::string_view name, std::string_view direction) {
+  return change("link.remove", name, direction);
+}
+
+Result<LinkProgress> Links::wait(std::string_view name, std::string_view cursor) {
+  auto call = client_.impl_->new_call(protocol::method("link.wait"));
+  call->request.add(protocol::site_name, name);
+  call->request.add(protocol::link_cursor, cursor);
+  return client_.impl_->run<LinkProgress>(std::move(call));
+}
+
+Result<LinkComparison> Links::verify(std::string_view name, std::string_view cursor, bool repair) {
+  auto call = client_.impl_->new_call(protocol::method("link.verify"), {}, {}, site_command_timeout);
+  call->request.add(protocol::site_name, name);
+  call->request.add(protocol::link_cursor, cursor);
+  call->request.add(protocol::repair_link, repair);
+  return client_.impl_->run<LinkComparison>(std::move(call));
+}
+
+Result<Promoted> Links::promote(const PromoteOptions& options) {
+  auto call = client_.impl_->new_call(protocol::method("link.promote"), {}, {}, site_command_timeout);
+  call->request.add(protocol::promoted_buckets, options.buckets);
+  call->request.add(protocol::promote_all, options.all);
+  call->request.add(protocol::promote_from, options.from);
+  call->request.add(protocol::force_promotion, options.force);
+  return client_.impl_->run<Promoted>(std::move(call));
+}
+
+Result<PolicyReport> Links::add_consumer(std::string_view name, std::string_view user) {
+  auto call = client_.impl_->new_call(protocol::method("feed.add"), {name});
+  call->request.add(protocol::consumer_user, user);
+  return client_.impl_->run<PolicyReport>(std::move(call));
+}
+
+Result<PolicyReport> Links::remove_consumer(std::string_view name) { return change("feed.remove", name, {}); }
+
+}  // namespace starling::api

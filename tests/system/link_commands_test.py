@@ -1,0 +1,57 @@
+"""The commands of `kvcli link` and `kvcli feed`, as an operator uses them."""
+
+import harness
+import sites_harness
+
+
+class LinkCommands(sites_harness.SitesTest):
+    def test_a_standby_is_watched_paused_promoted_and_removed(self):
+        west, east = self.sites(size=1)
+        west.put("key", "value")
+        west.kvcli("atomic", "add", "visits")
+        east.link_from(west)
+        east.wait()
+        east.await_link("from", "running")
+        self.assertRegex(east.kvcli("link", "list").stdout, r"(?s)west +from +running.*all buckets +west")
+        self.assertIn("All 2 keys are equal", east.kvcli("link", "verify").stdout)
+        self.assertIn("the link from 'west' was added", east.kvcli("cluster", "events").stdout)
+        self.assertNotIn("stl_", east.kvcli("-f", "json", "status").stdout)
+
+        east.kvcli("link", "suspend", "west")
+        self.assertIn("kvcli link resume west", east.kvcli("status").stdout)
+        self.assertIn("resume", east.kvcli("link", "wait", code=1).stderr)
+        east.kvcli("link", "resume", "west")
+        with west.relay.cut():
+            self.assertIn("from west", east.kvcli("-t", "1s", "link", "wait", "--for", "1s", code=6).stderr)
+        east.wait()
+
+        east.kvcli("item", "put", "chat", "1", "only here")
+        self.assertRegex(east.kvcli("link", "verify", code=1).stdout, "chat +1 +plain +only here")
+        self.assertIn("No write was lost", east.kvcli("link", "promote", "locks").stdout)
+        self.assertIn("NOT_HOME", east.kvcli("atomic", "add", "visits", code=1).stderr)
+        east.kvcli("link", "remove", "west", "--direction", "to", code=3)
+        self.assertIn("writes all its atomic keys", east.kvcli("link", "remove", "west").stdout)
+        self.assertEqual(east.kvcli("atomic", "add", "visits").stdout.strip(), "2")
+
+    def test_mistakes_are_explained(self):
+        site = self.site("alone", size=1, secured=False)
+        unused = f"127.0.0.1:{next(harness.PORTS)}"
+        site.kvcli("feed", "add", "search")
+        self.assertIn("search", site.kvcli("feed", "list").stdout)
+        for command, code, message in [
+            (f"link add here {unused}", 1, "is not 'here'"),
+            (f"link add west http://{unused}/", 1, "client addresses"),
+            (f"link add west {unused}", 5, unused),
+            (f"link add west {unused} --link-login missing.login", 2, "missing.login"),
+            ("link set west", 2, "--link-login"),
+            ("link suspend west", 3, "kvcli link list"),
+            ("link promote", 2, "--all"),
+            ("feed add index --user nobody", 3, "kvcli user list"),
+            ("feed remove index", 3, "kvcli feed list"),
+        ]:
+            with self.subTest(command):
+                self.assertIn(message, site.kvcli(*command.split(), code=code).stderr)
+
+
+if __name__ == "__main__":
+    harness.main()

@@ -1,0 +1,103 @@
+// `link wait` and `link verify`, which repeat a call until its cursor is empty.
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/words.hpp"
+#include "kvcli/output/json_of.hpp"
+#include "kvcli/output/progress.hpp"
+#include "kvcli/sites/commands.hpp"
+
+namespace starling::cli {
+namespace {
+
+constexpr std::size_t listed_differences_max = 100;
+
+std::string pending_text(const api::LinkProgress& progress) {
+  std::vector<std::string> links;
+  for (const api::PendingLink& link : progress.pending) {
+    links.push_back(fmt::format("{} partitions {} {}", link.partitions, link.direction, link.name));
+    if (link.bytes > 0) links.back() += ", about " + bytes_in_words(link.bytes);
+    if (!link.problem.empty()) links.back() += " (" + link.problem + ")";
+  }
+  return fmt::format("waiting for {}", fmt::join(links, "; "));
+}
+
+void add_compared_part(const api::LinkComparison& part, api::LinkComparison& total) {
+  total.name = part.name;
+  total.cursor = part.cursor;
+  total.keys += part.keys;
+  total.in_flight += part.in_flight;
+  total.differing += part.differing;
+  for (const api::LinkDifference& difference : part.differences)
+    if (total.differences.size() < listed_differences_max) total.differences.push_back(difference);
+}
+
+void print_differences(const api::LinkComparison& total, bool repairs) {
+  Table table({"BUCKET", "COLLECTION", "KEY", "KIND", "DIFFERENCE"});
+  for (api::LinkDifference difference : total.differences) {
+    std::ranges::replace(difference.kind, '_', ' ');
+    table.add({difference.bucket.empty() ? "''" : difference.bucket, difference.collection, difference.key,
+               difference.atomic ? "atomic" : "plain", difference.kind});
+  }
+  table.print();
+  print_line(fmt::format("{} of {} keys differ from {}.", total.differing, total.keys, total.name));
+  print_line(repairs
+                 ? "Their partitions are resyncing: run 'kvcli link wait', and verify again."
+                 : "Writes made here reach that site only if it has a link too. Otherwise, --repair starts a resync.");
+}
+
+}  // namespace
+
+ExitCode wait_for_links(Session& session, api::Client& client, const LinkArguments& arguments) {
+  const auto began = std::chrono::steady_clock::now();
+  const auto has_time = [&] {
+    return arguments.wait_max == 0ms || std::chrono::steady_clock::now() - began < arguments.wait_max;
+  };
+  Progress progress("partitions", 3s);
+  auto reached = api::Links(client).wait(arguments.name);
+  while (reached && !reached->pending.empty() && has_time()) {
+    progress.show_share(std::nullopt, pending_text(*reached));
+    reached = api::Links(client).wait(arguments.name, reached->cursor);
+  }
+  progress.clear();
+  if (!reached) return report_link_error(reached.error());
+
+  if (session.settings.format == Format::json) print_json(json_of(*reached));
+  if (!reached->pending.empty())
+    return report_link_error({.code = api::ErrorCode::timed_out, .message = "still " + pending_text(*reached)});
+  if (session.settings.format != Format::json) print_line("All earlier writes have crossed.");
+  return ExitCode::ok;
+}
+
+ExitCode verify_link(Session& session, api::Client& client, const LinkArguments& arguments) {
+  Progress progress("keys", 3s);
+  api::LinkComparison total;
+  do {
+    const auto part = api::Links(client).verify(arguments.name, total.cursor, arguments.repair);
+    if (!part) {
+      progress.clear();
+      return report_link_error({.code = part.error().code, .message = part.error().message});
+    }
+    add_compared_part(*part, total);
+    progress.show_share(std::nullopt,
+                        fmt::format("{} keys compared, {} partitions left", total.keys, part->partitions_left));
+  } while (!total.cursor.empty());
+  progress.clear();
+
+  if (session.settings.format == Format::json)
+    print_json(json_of(total));
+  else if (total.differing > 0)
+    print_differences(total, arguments.repair);
+  else if (total.in_flight > 0)
+    print_line(
+        fmt::format("{} keys were compared with {}. {} have writes that are still crossing, and all others are equal.",
+                    total.keys, total.name, total.in_flight));
+  else
+    print_line(fmt::format("All {} keys are equal here and at {}.", total.keys, total.name));
+  return total.differing == 0 ? ExitCode::ok : ExitCode::error;
+}
+
+}  // namespace starling::cli
