@@ -209,3 +209,19 @@ groups:
           summary: "A user is being throttled on {{ $labels.instance }}"
           description: "'kvcli status' names the user and the limit."
           runbook: "docs/operate/monitoring.md#starlinguserlimited"
+
+      - alert: StarlingLinkLagging
+        expr: max by (job, link, direction) (starling_link_lag_seconds) > 300
+        for: 1m
+        annotations:
+          summary: "The link {{ $labels.link }} ({{ $labels.direction }}) is over five minutes behind"
+          description: "Losing its source now would lose those writes. 'kvcli link list' at the receiving site says why."
+          runbook: "docs/operate/monitoring.md#starlinglinklagging"
+
+      - alert: StarlingLinkSuspended
+        expr: max by (job, link, direction) (starling_link_suspended) > 0
+        for: 10m
+        annotations:
+          summary: "The link {{ $labels.link }} ({{ $labels.direction }}) is suspended"
+          description: "Restore the connection, or run 'kvcli link resume' after a pause. Remove it if it is obsolete."
+          runbook: "docs/operate/monitoring.md#starlinglinksuspended"
