@@ -205,9 +205,12 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, w
   if (page.behind && page.position.empty()) return;  // it has not had its turn
   if (!page.position.empty()) next.feed = std::move(page.position);
   if (page.first_pass) next.compared_to = page.reached;
-  if (!page.behind) next.time_ms = reached.time_ms;
-  const Epoch epoch = page.behind ? partition->epoch : reached.epoch;
-  const bool ends_comparison = page.first_pass && page.reached.empty();
+  // Under load every reply may be behind. A pass still has all writes from before its first page.
+  wire::Copied pass = page.behind ? partition->pass.value_or(reached) : reached;
+  pass.epoch = std::min(pass.epoch, reached.epoch);
+  const bool ends_pass = page.reached.empty();
+  const bool ends_comparison = ends_pass && page.first_pass;
+  if (ends_pass && pass.time_ms != 0) next.time_ms = pass.time_ms;
   // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to
   // rest.
   const bool is_worth_saving = page.first_pass || !page.changes.empty();
@@ -219,7 +222,8 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, w
     }
     partition->position = next;
     partition->position->missed_replica |= written->missed_replica;
-    partition->epoch = epoch;
+    partition->pass = ends_pass ? std::nullopt : std::optional(pass);
+    if (ends_pass) partition->epoch = pass.epoch;
     partition->is_unsaved |= is_worth_saving;
     partition->failures = 0;
     if (ends_comparison) {

@@ -46,6 +46,8 @@ class Copier : public std::enable_shared_from_this<Copier> {
     Epoch epoch{};                           ///< as in wire::Copied
     bool uses_row{};                         ///< its position is being loaded or saved
     bool is_unsaved{};
+    /// What the end of the feed's present pass will prove; nothing if another node began it. Unset between passes.
+    std::optional<wire::Copied> pass = wire::Copied();
     Error error{};             ///< of the last failure
     std::uint32_t failures{};  ///< in a row
     Instant read_at{};
