@@ -258,6 +258,7 @@ class Client {
   friend class Buckets;
   friend of_client::BulkWriter;
   friend of_client::Collection;
+  friend class Feed;
   friend class Links;
   friend class Lock;
   friend class SessionWrites;

@@ -187,7 +187,7 @@ Result<> check_queueing(const wire::AtomicOperation& operation) {
 void send_watch(Task& task, auto request) {
   constexpr Duration timeout_default = 30s;
   constexpr std::size_t guaranteed_bytes = 1024;
-  auto on_change = [&task, bucket = Bytes(named_bucket(request).value())](port::ClientReply&& reply) {
+  auto on_change = [&task, bucket = std::optional<Bytes>(named_bucket(request))](port::ClientReply&& reply) {
     if (auto allowed = task.guard().check_again(*task.call().method, bucket); !allowed)
       return task.fail(allowed.error());
     const Budget& budget = task.gateway().budget;
@@ -281,6 +281,14 @@ struct Start {
   void operator()(op::WatchItems& watch) const {
     apply_options(watch, options);
     send_watch(task, std::move(watch));
+  }
+
+  void operator()(op::ReadFeed& read) const {
+    sign();
+    read.names_only = options.keys_only;
+    read.timeout = options.timeout;
+    read.requester = task.guard().requester();
+    send_watch(task, std::move(read));
   }
 
   void operator()(op::DeleteRange& range) const { delete_range(task, std::move(range)); }

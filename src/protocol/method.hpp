@@ -41,6 +41,7 @@ enum class Format : std::uint8_t {
   page,
   openapi,
   members,
+  feed,  ///< options in the query, and the position in a JSON body
 };
 
 struct Route {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "protocol/feed.hpp"
 #include "protocol/items.hpp"
 #include "protocol/large.hpp"
 #include "protocol/links.hpp"
@@ -19,7 +20,7 @@ consteval auto concatenate(const Method (&... families)[sizes]) {
 
 /// Lists the busiest methods first, because it is searched in order.
 inline constexpr auto methods = concatenate(plain_methods, atomic_methods, item_methods, large_methods, backup_methods,
-                                            cluster_methods, policy_methods, link_methods);
+                                            feed_methods, cluster_methods, policy_methods, link_methods);
 
 /// What `hello` lists, so that clients can tell releases apart.
 inline constexpr std::string_view features[]{"errors.map",    "kv.scan",      "request_id",   "cluster.init",

@@ -119,6 +119,8 @@ constexpr std::pair<std::string_view, std::string_view> command_examples[]{
     {"atomic add", "-b bookings atomic add meals --collection flight:7"},
     {"atomic list", "atomic list --prefix name: --values"},
     {"lock", "lock report --wait 0s -- ./nightly-report"},
+    {"feed read", "feed read --once"},
+    {"feed read", "-f json -b carts feed read --position-file carts.position --once"},
     {"bucket set", "bucket set cache --conflicts latest --ttl 1h"},
     {"bucket set", "bucket set bookings --items atomic"},
     {"bucket list", "bucket list"},

@@ -234,7 +234,7 @@ Result<> Guard::check_bucket(const Method& method, std::optional<BytesView> buck
   return fail(ErrorCode::denied, denial(*account_, method, bucket));
 }
 
-Result<> Guard::check_again(const Method& method, BytesView bucket) {
+Result<> Guard::check_again(const Method& method, std::optional<BytesView> bucket) {
   if (auto verdict = check_login(method.name); !verdict) return verdict;
   return account_ == nullptr ? Result<>() : check_bucket(method, bucket);
 }

@@ -38,7 +38,7 @@ class Guard {
   /// Counts an allowed operation against the user's rate.
   Result<> check(const Operation& operation);
   /// Checks login and permission again for an operation that has waited.
-  Result<> check_again(const Method& method, BytesView bucket);
+  Result<> check_again(const Method& method, std::optional<BytesView> bucket);
   /// Fails if a change of access has taken away the login, or the bucket of the transfer that is `running`.
   Result<> recheck(bool running);
   /// Returns whether the caller may read a bucket, or without one every bucket.

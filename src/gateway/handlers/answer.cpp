@@ -105,6 +105,8 @@ class ResultPacker {
   void operator()(const Progress& progress) { pack_progress(packer_, call_, progress); }
   void operator()(const UploadList& list) { pack_uploads(packer_, list); }
 
+  void operator()(const port::FeedReply&) { ensure(false, "the feed's handler packs its result"); }
+  void operator()(const port::StatesReply&) { ensure(false, "only the core reads states"); }
   void operator()(const Conflict&) { ensure(false, "a conflict has no result"); }
   void operator()(const port::Failure&) { ensure(false, "a failure has no result"); }
 

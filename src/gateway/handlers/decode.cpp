@@ -32,7 +32,8 @@ const Handler& handler_of(const Method& method) {
   static const auto by_row = [] {
     std::array<const Handler*, protocol::methods.size()> all{};
     for (HandlerFamily* family : {plain_handlers, atomic_handlers, item_handlers, large_handlers, backup_handlers,
-                                  node_handlers, change_handlers, user_handlers, bucket_handlers, link_handlers})
+                                  node_handlers, change_handlers, user_handlers, bucket_handlers, link_handlers,
+                                  feed_handlers})
       for (const Handler& handler : family()) all.at(protocol::index_of(handler.method)) = &handler;
     ensure(std::ranges::count(all, nullptr) == 0, "every method has a handler");
     return all;

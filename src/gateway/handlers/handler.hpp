@@ -20,7 +20,7 @@ struct Handler {
 
 using HandlerFamily = std::span<const Handler>();
 HandlerFamily plain_handlers, atomic_handlers, item_handlers, large_handlers, backup_handlers, node_handlers,
-    change_handlers, user_handlers, bucket_handlers, link_handlers;
+    change_handlers, user_handlers, feed_handlers, bucket_handlers, link_handlers;
 
 const Handler& handler_of(const Method& method);
 

@@ -98,6 +98,9 @@ using Query = port::QueryRequest;
 /// ScanReply.
 using WatchItems = port::ItemWatchRequest;
 
+/// FeedReply, with values as they are stored.
+using ReadFeed = port::FeedRequest;
+
 /// ScanReply, with the count of deleted items, and a cursor if a part of the range remains (delete_range.hpp).
 struct DeleteRange {
   ring::ItemRange range;
@@ -185,7 +188,7 @@ struct Direct {
 struct Action : std::variant<op::Ping, op::Get, op::Put, op::Batch, op::Scan, op::Read, op::UploadBegin,
                              op::UploadWrite, op::UploadFind, op::UploadCommit, op::UploadAbort, op::UploadsList,
                              op::UploadsAbort, op::Sweep, op::Reclaim, op::Metrics, op::Direct, op::Hello, op::Touch,
-                             op::Atomic, op::Audit, op::Query, op::WatchItems, op::DeleteRange> {
+                             op::Atomic, op::Audit, op::Query, op::WatchItems, op::DeleteRange, op::ReadFeed> {
   using variant::variant;
   Action();
   Action(const Action&);

@@ -15,12 +15,6 @@ bool is_bare(BytesView stored) { return !stored.starts_with(format::envelope_mag
 
 bool is_large(BytesView stored) { return !is_bare(stored) && format::large::manifest_in(stored); }
 
-std::optional<ContentTypes> types_if_any(std::span<const Bytes> values) {
-  for (const Bytes& stored : values)
-    if (!is_bare(stored) && !format::large::type_in(stored).empty()) return ContentTypes{values};
-  return std::nullopt;
-}
-
 /// Returns a value's time left or deadline. It is 0, for never, if the reply has none.
 std::uint64_t time_at(std::span<const std::uint64_t> times, std::size_t index) {
   return index < times.size() ? times[index] : 0;
@@ -81,6 +75,12 @@ struct AtomicWrittenView {
 };
 
 }  // namespace
+
+std::optional<ContentTypes> types_if_any(std::span<const Bytes> values) {
+  for (const Bytes& stored : values)
+    if (!is_bare(stored) && !format::large::type_in(stored).empty()) return ContentTypes{values};
+  return std::nullopt;
+}
 
 ReadView::ReadView(const port::GetReply& read, const large::Signer& signer, std::string_view other)
     : reply(read),

@@ -24,6 +24,8 @@ struct StoredValues {
 struct ContentTypes {
   std::span<const Bytes> stored;
 };
+/// Returns nothing if no value has a type.
+std::optional<ContentTypes> types_if_any(std::span<const Bytes> values);
 
 struct LargeView {
   std::uint64_t size{};

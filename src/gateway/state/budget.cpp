@@ -63,6 +63,8 @@ std::size_t payload_of(const port::ClientReply& reply) {
     for (const auto& item : scan->items)
       size += item.collection.size() + item.key.size() + total_size(item.values) + item.receipts.size();
   }
+  if (const auto* feed = std::get_if<port::FeedReply>(&reply))
+    for (const auto& change : feed->changes) size += change.key.bytes.size() + total_size(change.values);
   if (const auto* backup = std::get_if<port::BackupReply>(&reply)) {
     for (const auto& item : backup->items) size += total_size(item.states);
     size += total_size(backup->summaries);

@@ -118,6 +118,8 @@ METHODS = {
                             request_id="request_id"),
     "backup.atomic_delete": Method("by_request_id", "proposer", if_version="number", bucket="bytes", collection="bytes",
                                    timeout_ms="duration", request_id="request_id", retry_age_ms="duration"),
+    "feed.read": Method("reads", "member", position="opaque", from_now="flag", bucket="bytes", consumer="bytes",
+                        limit="number", keys_only="flag", timeout_ms="duration"),
     "ping": Method("reads", "node"),
     "hello": Method("reads", "node", errors="choice", client="any", token="bytes", types="flag"),
     "cluster.members": Method("reads", "cluster"),

@@ -1,18 +1,13 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <cerrno>
-#include <fstream>
 #include <map>
 #include <set>
-#include <thread>
 #include <utility>
 
-#include "backup/private_file.hpp"
-#include "base/base64.hpp"
 #include "client/item_poll.hpp"
-#include "client/waiting.hpp"
 #include "kvcli/data/commands.hpp"
+#include "kvcli/data/following.hpp"
 #include "kvcli/data/key_scope.hpp"
 #include "kvcli/data/listing.hpp"
 #include "kvcli/data/prefix_commands.hpp"
@@ -172,59 +167,31 @@ ExitCode clear_items(Session& session, api::Client& client, const ItemClearArgum
   return ExitCode::ok;
 }
 
-/// Returns the position that --position or --position-file gives; empty if there is none yet.
-api::Result<std::string> first_position(const ItemWatchArguments& arguments) {
-  const std::string& path = arguments.position_file;
-  std::string text = arguments.options.position;
-  if (!path.empty()) {
-    std::ifstream file(path);
-    std::string more;
-    // Another kind of file must not pass for an empty one, and be overwritten.
-    if (file ? file >> text >> more || file.bad() : errno != ENOENT)
-      return api::Error{api::ErrorCode::invalid, {}, path + " cannot be read as a position: name another file"};
-  }
-  if (auto position = from_base64(text)) return *std::move(position);
-  return api::Error{api::ErrorCode::invalid, {}, "the position is not base64: take it from an earlier 'item watch'"};
-}
-
 /// Prints a batch, and then saves its position, so that an interrupted watch misses nothing.
 ExitCode deliver_changes(Format format, const api::ItemChanges& changes, const ItemWatchArguments& arguments) {
-  const std::string& position_file = arguments.position_file;
   Listing listing(format, true);
   for (const api::ScanItem& item : changes.items) listing.print(item);
-  const std::string position = to_base64(changes.position);
   const bool has_marker = arguments.options.markers && (changes.restart || changes.caught_up());
   if (format == Format::json)
     print_as<documents::WatchPosition>(changes, arguments.options.markers);
   else if (has_marker)
     print_line(changes.restart ? "\trestart" : "\tcaught up");
-  if (!flush_output()) return report({api::ErrorCode::invalid, {}, "standard output cannot be written"});
-  if (position_file.empty()) return ExitCode::ok;
-  const auto saved = backup::rewrite_file(position_file, position + '\n');
-  return saved ? ExitCode::ok : report({api::ErrorCode::invalid, {}, saved.error().error.message});
+  return save_position(arguments.position_file, changes.position);
 }
 
 /// Waits like ItemWatch::next(), but reports the start and the end of each outage.
 api::Result<api::ItemChanges> next_changes(const api::Collection& collection, api::ItemWatchOptions& options,
                                            bool& caught_up) {
-  for (bool in_outage = false;;) {
-    auto changes = client::poll_items(collection, options, caught_up);
-    if (changes) {
-      if (std::exchange(in_outage, false)) say("the watch has resumed");
-      if (*changes) return **std::move(changes);
-      continue;
-    }
-    const api::Error& error = changes.error();
-    if (!client::is_outage(error)) return error;
-    if (!std::exchange(in_outage, true))
-      say(fmt::format("the watch cannot read the collection, and keeps trying: {} ({})", error.message,
-                      api::name_of(error.code)));
-    std::this_thread::sleep_for(client::outage_pause);
+  for (;;) {
+    auto changes =
+        poll_through_outage("watch", "collection", [&] { return client::poll_items(collection, options, caught_up); });
+    if (!changes) return changes.error();
+    if (*changes) return **std::move(changes);
   }
 }
 
 ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArguments& arguments) {
-  const auto position = first_position(arguments);
+  const auto position = load_position(arguments.position_file, arguments.options.position);
   if (!position) return report(position.error());
   api::ItemWatchOptions options = arguments.options_in(session);
   options.position = *position;
@@ -244,12 +211,6 @@ ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArgum
     printed += changes->items.size();
   }
   return ExitCode::ok;
-}
-
-/// Refuses an empty value, which an unset shell variable gives, where it would mean the same as no flag.
-void refuse_empty_value(CLI::Option* flag) {
-  flag->check(
-      [](const std::string& word) { return word.empty() ? "it is empty: give a value, or omit the flag" : ""; });
 }
 
 }  // namespace

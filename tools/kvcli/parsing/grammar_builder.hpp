@@ -52,6 +52,12 @@ void require_command(CLI::App& app);
 /// Adds a command that only groups others.
 CLI::App* add_group(CLI::App& parent, const std::string& name, const std::string& help);
 
+/// Refuses an empty value, which an unset shell variable gives, where it would mean the same as no flag.
+inline void refuse_empty_value(CLI::Option* flag) {
+  flag->check(
+      [](const std::string& word) { return word.empty() ? "it is empty: give a value, or omit the flag" : ""; });
+}
+
 /// Returns the command's flag for an option, or null.
 inline CLI::Option* flag_of(CLI::App* command, const protocol::Option& option) {
   return option.flag.empty() ? nullptr : command->get_option_no_throw(std::string(option.flag));

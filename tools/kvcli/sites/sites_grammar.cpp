@@ -1,3 +1,4 @@
+#include "kvcli/data/feed_read.hpp"
 #include "kvcli/sites/commands.hpp"
 
 namespace starling::cli {
@@ -7,8 +8,9 @@ using SharedLinkArguments = std::shared_ptr<LinkArguments>;
 
 /// Returns the option of the addresses.
 CLI::Option* add_source_options(CLI::App* command, LinkArguments& arguments) {
-  command->add_option("--link-login", arguments.login, "A login file of the other site, for a user with the role link")
-      ->option_text("FILE");
+  CLI::Option* login = command->add_option("--link-login", arguments.login,
+                                           "A login file of the other site, for a user with the role link");
+  refuse_empty_value(login->option_text("FILE"));
   return command->add_option("address", arguments.addresses, "Client addresses of the other site, as HOST:PORT")
       ->delimiter(',');
 }
@@ -65,7 +67,7 @@ void add_consumer_commands(const Builder& build, CLI::App& feed, const SharedLin
       build.command(feed, "add", "Add a consumer: deletes are kept until it has read them", arguments, add_consumer);
   CLI::App* remove = build.command(feed, "remove", "Remove a consumer", arguments, remove_consumer);
   for (CLI::App* command : {add, remove}) command->add_option("name", arguments->name, "The consumer")->required();
-  tools::add_flag(*add, protocol::consumer_user, arguments->user)->option_text("USER");
+  refuse_empty_value(tools::add_flag(*add, protocol::consumer_user, arguments->user)->option_text("USER"));
   build.command(feed, "list", "List the consumers with their lag", list_consumers);
 }
 
@@ -79,6 +81,7 @@ void add_site_commands(const Builder& build) {
   add_promote(build, *link, arguments);
 
   CLI::App* feed = add_group(build.app, "feed", "Follow the changes of the whole cluster");
+  add_feed_read_command(build, *feed);
   add_consumer_commands(build, *feed, arguments);
 }
 

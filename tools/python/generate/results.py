@@ -65,6 +65,6 @@ def unwrap(expression: str) -> tuple[str, str]:
     return outer, inner.removesuffix(">")
 
 
-RESULTS = read_types("src/protocol/results", "field plain atomic large backup node status cluster policy links")
+RESULTS = read_types("src/protocol/results", "field plain atomic feed large backup node status cluster policy links")
 HTTP_DOCUMENTS = read_types("src/gateway/http/json", "documents entries")
-KVCLI_DOCUMENTS = read_types("tools/kvcli/documents", "keys atomic administration backup")
+KVCLI_DOCUMENTS = read_types("tools/kvcli/documents", "keys atomic feed administration backup")
