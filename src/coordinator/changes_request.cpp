@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "base/planted.hpp"
 
 namespace starling::coordinator {
 
@@ -67,37 +66,19 @@ Progress ChangesRequest::end_survey(Step& step) {
 }
 
 Result<> ChangesRequest::check_position(const Survey& survey, const Step& step) {
-  const auto expired = [](std::string_view cause) { return std::unexpected(position_expired(cause)); };
   const ring::Ring& ring = step.view.ring;
   WatchPosition& at = position();
   const WatchPosition::History now{
       ring.lineages().empty() ? LineageId{} : ring.lineages().back(),
       ring.policy().defaults_of(ring::split_item(request().range.collection)->bucket).replace, round().version};
-  const bool is_new = at.first_pass && at.reached.empty();
-  const WatchPosition::History before = at.history.value_or(WatchPosition::History{now.lineage, now.latest_wins});
-  const bool holds_all = survey.held.covers(at.known);
-  if (holds_all && ring.policy().allows(ring::Feature::watch_histories)) at.history = now;
-  if (is_new || planted(Bug::position_never_expires)) return {};
-
-  if (before.lineage != now.lineage) return expired("the cluster was recovered, or members were removed by force");
-  if (before.latest_wins != now.latest_wins) return expired("the bucket resolves conflicts differently now");
-  // A replica that has not answered may have the writes. If it is removed, the partition's version changes.
-  const bool may_be_elsewhere =
-      survey.replicas < round().asking.replicas().size() &&
-      (before.version == now.version || !ring.policy().allows(ring::Feature::watch_histories));
-  if (!holds_all && !may_be_elsewhere) return expired("the replicas lack writes that they had, as after a rollback");
-  // If that replica stays down, queries lack its writes, and so must the copy. A restart should take less time.
-  constexpr std::uint64_t missing_ms_max = 30'000;
-  const WallTime time = step.view.time.earliest;
-  if (holds_all)
-    at.missing_since = {};
-  else if (at.missing_since.unix_ms == 0 || time.unix_ms < at.missing_since.unix_ms)
-    at.missing_since = time;
-  else if (time.unix_ms - at.missing_since.unix_ms > missing_ms_max)
-    return expired("it may have delivered writes whose only replica is down");
   // A tombstone is reaped after all replicas have seen it, so any one that remembers it will do.
-  if (!at.first_pass && std::ranges::all_of(survey.pages, &storage::ScanAnswer::lacks_deletes))
-    return expired("items may have been deleted since its position, and their tombstones are reaped");
+  const auto cause = at.check({.history = now,
+                               .time = step.view.time.earliest,
+                               .holds_known = survey.held.covers(at.known),
+                               .heard_all = survey.replicas == round().asking.replicas().size(),
+                               .lacks_deletes = std::ranges::all_of(survey.pages, &storage::ScanAnswer::lacks_deletes),
+                               .keeps_history = ring.policy().allows(ring::Feature::watch_histories)});
+  if (cause) return std::unexpected(position_expired(*cause));
   return {};
 }
 

@@ -204,6 +204,14 @@ void Coordinator::on_client(port::ClientToken client, port::ScanRequest request,
   state_->requests.start(std::move(scan), 0, *deadline, view, out);
 }
 
+void Coordinator::on_client(port::ClientToken client, port::StatesRequest request, const View& view,
+                            port::Outbox& out) {
+  const auto deadline = state_->admit(client, request.bytes_max, std::nullopt, view.now, out);
+  if (!deadline) return;
+  StatesRequest read(client, std::move(request), state_->requests.step_at(*deadline, view, out));
+  state_->requests.start(std::move(read), 0, *deadline, view, out);
+}
+
 void Coordinator::on_client(port::ClientToken client, port::BucketsRequest request, const View& view,
                             port::Outbox& out) {
   if (request.defaults_only) return out.answer(client, port::BucketsReply{view.ring.policy().buckets});

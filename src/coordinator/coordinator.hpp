@@ -40,6 +40,7 @@ class Coordinator {
   void on_client(port::ClientToken client, port::ScanRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::QueryRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::ItemWatchRequest request, const View& view, port::Outbox& out);
+  void on_client(port::ClientToken client, port::StatesRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BucketsRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupScanRequest request, const View& view, port::Outbox& out);
   void on_client(port::ClientToken client, port::BackupGetRequest request, const View& view, port::Outbox& out);

@@ -19,6 +19,7 @@
 #include "coordinator/put_request.hpp"
 #include "coordinator/query_request.hpp"
 #include "coordinator/scan_request.hpp"
+#include "coordinator/states_request.hpp"
 #include "coordinator/step.hpp"
 #include "coordinator/trace.hpp"
 #include "coordinator/wake_queue.hpp"
@@ -26,7 +27,7 @@
 namespace starling::coordinator {
 
 using Request = std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest,
-                             BucketsRequest, QueryRequest, ChangesRequest, CollectionsRequest, ReadAhead>;
+                             BucketsRequest, QueryRequest, ChangesRequest, CollectionsRequest, ReadAhead, StatesRequest>;
 
 /// The requests under way: finds the one that an event is for, lets it react, and takes it away
 /// once it is done. Sees to it that each is woken when it wants to be and answers by its

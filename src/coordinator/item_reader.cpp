@@ -31,15 +31,16 @@ Progress ItemReader::read_items(storage::ItemScan items, bool names_only, Step& 
 Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
   ensure(round().asking.won(), "items are shown only from R replicas");
   ensure(!pages.empty() && pages.size() <= round().places.size(), "each page has its replica");
-  if (ring::is_register(ring::classify(round().scan.items->range.collection)))
-    return on_registers(std::move(pages), step);
+  const storage::Scan& scan = round().scan;
   const bool only_repairs = !std::exchange(unrepaired_, {}).empty();
-  for (const ring::Key& key : disputed_keys(pages, ring::is_item, round().order())) {
-    if (round().scan.names_only)
-      unrepaired_.emplace_back(key.key());
-    else
+  for (const ring::Key& key : disputed_keys(pages, ring::holds_plain_values, round().order())) {
+    if (!scan.names_only)
       repair(key, pages, step);
+    else if (scan.items)
+      unrepaired_.emplace_back(key.key());
   }
+  if (!scan.items || ring::is_register(ring::classify(scan.items->range.collection)))
+    return on_registers(std::move(pages), step);
   if (!only_repairs) joined_ = join_pages(std::move(pages), round().order());
   if (unrepaired_.empty() || budget_.is_late(step)) {
     unrepaired_.clear();
@@ -51,7 +52,7 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
 
 Progress ItemReader::on_registers(std::vector<storage::ScanAnswer> pages, Step& step) {
   const RowOrder order = round().order();
-  const std::set<ring::Key> disputed = disputed_keys(pages, ring::is_item, order);
+  const std::set<ring::Key> disputed = disputed_keys(pages, ring::is_register, order);
   if (disputed.empty()) return on_items(join_pages(std::move(pages), order), step);
   joined_ = join_pages(pages, order);
   for (std::size_t row = joined_.rows.size(); row-- > 0;) {

@@ -6,9 +6,10 @@
 
 namespace starling::coordinator {
 
-/// The base of the requests that read a collection. Joins the replicas' pages, and repairs the items that differ.
+/// The base of the requests that read a collection, or keys of any kind by their names. Joins the replicas' pages, and
+/// repairs the rows that differ.
 ///
-/// Outlines must never be stored. So if they differ, a further round reads those items whole and repairs them.
+/// Outlines must never be stored. So if those of a collection differ, a further round reads and repairs the items.
 ///
 /// Atomic items are read from a majority. Where its rows differ, a replica with the highest proposal is asked for a
 /// linearizable read. After that, no proposal in these rows can be chosen any more, so a watch may cover their dots.
@@ -34,7 +35,7 @@ class ItemReader : public PageReader {
   PageBudget budget_;
 
  private:
-  /// Calls read_items() for the next page, or for the same one again.
+  /// Begins the round for the next page, or for the same one again.
   virtual Progress read_next(Step& step) = 0;
   virtual Progress on_items(storage::ScanAnswer joined, Step& step) = 0;
 

@@ -45,13 +45,14 @@ Result<port::ScanReply::Item> show_register(const storage::ScannedRow& row, bool
 
 }  // namespace
 
-Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step) {
+Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step, std::span<const NodeId> preferred) {
   auto replicas = ReplicaSet::of_reads(step, scan.partition);
   if (round_ && scan.items && !scan.items->names.empty())  // the replicas of the last round have named these items
     replicas.put_last([this](NodeId node) {
       const auto place = round_->asking.replicas().place_of(node);
       return !place || !round_->asking.has_answered(*place);
     });
+  if (!preferred.empty()) replicas.put_last([&](NodeId node) { return std::ranges::count(preferred, node) == 0; });
   const auto needed = resolve(level_, step.config.read, replicas.size());
   if (!needed) return give_up(needed.error(), step);
   if (auto enough = enough_reachable(replicas, Quorum(replicas.size(), *needed), step); !enough)

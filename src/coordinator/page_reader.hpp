@@ -46,7 +46,8 @@ class PageReader {
   PageReader& operator=(PageReader&&) = default;
   ~PageReader() = default;
 
-  Progress begin_round(storage::Scan scan, Method method, Step& step);
+  /// Asks any `preferred` replicas before the others.
+  Progress begin_round(storage::Scan scan, Method method, Step& step, std::span<const NodeId> preferred = {});
   /// Has the round start anew after a pause.
   Progress retry_later(Step& step);
   const Round& round() const { return *round_; }

@@ -26,6 +26,30 @@ void join_without_references(causal::Seen& into, const causal::Seen& other) {
 
 }  // namespace
 
+std::optional<std::string_view> WatchPosition::check(const Findings& found) {
+  const History& now = found.history;
+  const History before = history.value_or(History{now.lineage, now.latest_wins});
+  if (found.holds_known && found.keeps_history) history = now;
+  if (is_new() || planted(Bug::position_never_expires)) return std::nullopt;
+
+  if (before.lineage != now.lineage) return "the cluster was recovered, or members were removed by force";
+  if (before.latest_wins != now.latest_wins) return "the bucket resolves conflicts differently now";
+  // A replica that has not answered may have the writes. If it is removed, the partition's version changes.
+  const bool may_be_elsewhere = !found.heard_all && (before.version == now.version || !found.keeps_history);
+  if (!found.holds_known && !may_be_elsewhere) return "the replicas lack writes that they had, as after a rollback";
+  // If that replica stays down, queries lack its writes, and so must the copy. A restart should take less time.
+  constexpr std::uint64_t missing_ms_max = 30'000;
+  if (found.holds_known)
+    missing_since = {};
+  else if (missing_since.unix_ms == 0 || found.time.unix_ms < missing_since.unix_ms)
+    missing_since = found.time;
+  else if (found.time.unix_ms - missing_since.unix_ms > missing_ms_max)
+    return "it may have delivered writes whose only replica is down";
+  if (!first_pass && found.lacks_deletes)
+    return "there may have been deletes since its position, and their tombstones are reaped";
+  return std::nullopt;
+}
+
 void WatchPosition::add_known(const causal::Seen& dots) { join_without_references(known, dots); }
 
 void WatchPosition::advance(BytesView sort_key, const causal::Seen& delivered) {
@@ -39,8 +63,7 @@ void WatchPosition::advance(BytesView sort_key, const causal::Seen& delivered) {
   first_pass = false;
 }
 
-Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const Secret& secret) {
-  ByteWriter out(128);
+void write_position(ByteWriter& out, const WatchPosition& position) {
   out.sized_bytes(causal::encode(position.covered));
   out.sized_bytes(position.reached);
   out.sized_bytes(causal::encode(position.passed));
@@ -53,6 +76,32 @@ Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const 
     out.byte(position.is_behind ? 1 : 0);
     out.varint(position.missing_since.unix_ms);
   }
+}
+
+std::optional<WatchPosition> read_position(BytesView bytes) {
+  ByteReader in(bytes);
+  auto covered = causal::decode_seen(in.sized_bytes());
+  const BytesView reached = in.sized_bytes();
+  auto passed = causal::decode_seen(in.sized_bytes());
+  const bool first_pass = in.byte() != 0;
+  if (!covered || !passed) return std::nullopt;
+  WatchPosition position{*std::move(covered), Bytes(reached), *std::move(passed), first_pass};
+  if (!in.finished()) {
+    position.history = WatchPosition::History{{in.varint()}, in.byte() != 0, {in.varint()}};
+    auto known = causal::decode_seen(in.sized_bytes());
+    position.is_behind = in.byte() != 0;
+    position.missing_since = {in.varint()};
+    if (!known || !in.finished()) return std::nullopt;
+    position.known = *std::move(known);
+  }
+  position.add_known(position.covered);
+  position.add_known(position.passed);
+  return position;
+}
+
+Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const Secret& secret) {
+  ByteWriter out(128);
+  write_position(out, position);
   const Bytes body = std::move(out).take();
   const Mac mac = position_mac(body, range, secret);
   return Bytes(mac.begin(), mac.end()) + body;
@@ -74,23 +123,8 @@ Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& ra
     if (!same_secret(mac, position_mac(in.rest(), other, secret))) return foreign();
     return std::unexpected(position_expired(item_kind_changed));
   }
-  auto covered = causal::decode_seen(in.sized_bytes());
-  const BytesView reached = in.sized_bytes();
-  auto passed = causal::decode_seen(in.sized_bytes());
-  const bool first_pass = in.byte() != 0;
-  if (!covered || !passed) return foreign();
-  WatchPosition position{*std::move(covered), Bytes(reached), *std::move(passed), first_pass};
-  if (!in.finished()) {
-    position.history = WatchPosition::History{{in.varint()}, in.byte() != 0, {in.varint()}};
-    auto known = causal::decode_seen(in.sized_bytes());
-    position.is_behind = in.byte() != 0;
-    position.missing_since = {in.varint()};
-    if (!known || !in.finished()) return foreign();
-    position.known = *std::move(known);
-  }
-  position.add_known(position.covered);
-  position.add_known(position.passed);
-  return position;
+  if (auto position = read_position(in.rest())) return *std::move(position);
+  return foreign();
 }
 
 Error position_expired(std::string_view cause) {

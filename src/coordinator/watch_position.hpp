@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/byte_stream.hpp"
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "base/time.hpp"
@@ -10,7 +11,8 @@
 
 namespace starling::coordinator {
 
-/// How far a consumer has followed a range of items. It consists of dots, which mean the same on every replica.
+/// How far a consumer has followed a range of items, or a partition in the change feed. It consists of dots, which mean
+/// the same on every replica.
 ///
 /// A *pass* goes over the range once, a page at a time, and delivers the items that have dots outside `covered`. A
 /// replica that has seen a dot holds that write or its successor. So the pass has delivered every dot that, for each of
@@ -34,11 +36,29 @@ struct WatchPosition {
   bool is_behind{};          ///< the consumer was told of more, and waits to hear that it has caught up
   WallTime missing_since{};  ///< no read has found all of `known` since then; 0: the last one has
 
+  /// What the replicas have answered to a search for changes.
+  struct Findings {
+    History history;
+    WallTime time;
+    bool holds_known{};    ///< together they have all of `known`
+    bool heard_all{};      ///< every replica has answered
+    bool lacks_deletes{};  ///< none of those that are read can name all deletes outside `covered`
+    bool keeps_history = true;  ///< false while positions must have the form of 0.5.0
+  };
+
+  bool is_new() const { return first_pass && reached.empty(); }
+  /// Returns the cause if the consumer's copy can no longer be brought up to date. Records the present history.
+  std::optional<std::string_view> check(const Findings& found);
   void add_known(const causal::Seen& dots);
   /// Records a page that has delivered these dots, up to a sort key. An empty one ends the pass.
   void advance(BytesView sort_key, const causal::Seen& delivered);
   friend bool operator==(const WatchPosition&, const WatchPosition&) = default;
 };
+
+/// Appends the position, which nothing protects.
+void write_position(ByteWriter& out, const WatchPosition& position);
+/// Decodes all of `bytes`, which write_position() has made.
+std::optional<WatchPosition> read_position(BytesView bytes);
 
 /// Returns the bytes that a client carries, bound to the range by a MAC.
 Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const Secret& secret);

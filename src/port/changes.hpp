@@ -10,6 +10,7 @@
 #include "base/value_type.hpp"
 #include "causal/seen.hpp"
 #include "format/key.hpp"
+#include "port/every_bucket.hpp"
 #include "ring/policy.hpp"
 
 /// The requests of the change feed (part of port/client.hpp).
@@ -17,17 +18,17 @@ namespace starling::port {
 
 /// Waits until keys or items have writes that `position` does not cover, and returns their present states.
 struct FeedRequest {
-  Bytes position{};               ///< empty: covers nothing
-  std::optional<Bytes> bucket{};  ///< unset: all buckets
-  std::string consumer{};         ///< a named reader, which confirms `position`
-  bool from_now{};                ///< returns at once, with no changes and a position that covers all done writes
+  Bytes position{};  ///< empty: covers nothing
+  Bytes bucket{every_bucket};
+  std::string consumer{};  ///< a named reader, which confirms `position`
+  bool from_now{};         ///< returns at once, with no changes and a position that covers all done writes
   bool names_only{};
   std::uint32_t limit{};              ///< 0: as many as a page holds
   std::optional<Duration> timeout{};  ///< of the wait
   std::optional<ring::Requester> requester{};
 };
 
-/// A key of any kind as a client sees it. The members are those of ScanReply::Item.
+/// A key of any kind as a client sees it. Most members are those of ScanReply::Item.
 struct KeyState {
   ring::Key key;
   bool deleted{};
@@ -37,6 +38,7 @@ struct KeyState {
   std::vector<std::uint64_t> deadlines{};
   std::uint64_t version{};
   ValueType type{};
+  bool has_conflict{};  ///< it stores several values, so the rule of its bucket decides which of them show
 };
 
 struct FeedReply {
@@ -49,6 +51,7 @@ struct FeedReply {
 struct StatesRequest {
   std::vector<ring::Key> keys;   ///< ascending; at least one, and at most format::scan_ranges_max
   std::vector<NodeId> replicas;  ///< are asked before the others
+  ring::Key after{};             ///< unless empty, precedes the keys; no row up to it counts towards `bytes_max`
   std::uint32_t bytes_max{};
   bool names_only{};
 };
@@ -57,7 +60,7 @@ struct StatesReply {
   std::vector<KeyState> states;     ///< of the first keys, as many as fit
   ring::Key complete_to{};          ///< if some are left out: they follow this key
   std::vector<NodeId> replicas{};   ///< have been read
-  causal::VersionVector base{};     ///< of their joined `seen`
+  causal::VersionVector base{};     ///< they have seen at least these dots
   std::vector<causal::Dot> dots{};  ///< of the siblings in these states
 };
 
