@@ -52,6 +52,7 @@ struct PartitionChanges {
 struct SiteChangesReply {
   std::vector<PartitionChanges> partitions;  ///< leaves out those that are unchanged and not behind
   std::uint64_t time_ms{};                   ///< had certainly passed at the source before it read these states
+  Epoch epoch{};  ///< of the answering node then; a majority was searched under this ring or a later one
 };
 /// Reads the changes of some partitions. Earlier ones have priority if the reply cannot hold all.
 struct SiteChanges {
@@ -68,7 +69,6 @@ struct NameSearch {
   Epoch version;
   causal::Seen since;
   causal::Seen known{};  ///< FoundNames::seen abbreviates none of these, nor of `since`
-  causal::Seen until{};  ///< unless empty, the keys with only other new dots may be left to the next pass
   Bytes after{};
   std::uint32_t names_max{};  ///< 0: asks only for `seen`
 };
@@ -82,7 +82,7 @@ struct FoundNames {
 };
 
 struct FindNamesReply {
-  std::vector<FoundNames> partitions;  ///< one for each search
+  std::vector<FoundNames> partitions;  ///< for the first searches, at least one; the others are postponed
   std::uint64_t write_stamp{};         ///< from before the searches
 };
 /// Sent between the members of one cluster.
