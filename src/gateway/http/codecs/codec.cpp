@@ -42,6 +42,7 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
     case Format::json: return json_codec(request, endpoint);
     case Format::metrics: return metrics_codec(request, endpoint);
     case Format::members: return members_codec(request, endpoint);
+    case Format::feed: return feed_codec(request, endpoint);
     case Format::probe:
     case Format::page:
     case Format::openapi: break;

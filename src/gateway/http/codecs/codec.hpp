@@ -52,6 +52,6 @@ std::unique_ptr<Codec> make_codec(const Request& request, const Endpoint& endpoi
 
 using MakeCodec = std::unique_ptr<Codec>(const Request&, const Endpoint&);
 MakeCodec value_codec, atomic_codec, listing_codec, upload_codec, batch_codec, pairs_codec, json_codec, document_codec,
-    metrics_codec, members_codec;
+    metrics_codec, members_codec, feed_codec;
 
 }  // namespace starling::gateway::http

@@ -87,6 +87,35 @@ struct EntryChanges : Document {
   }
 };
 
+/// The present state of a changed key or item. Its `bucket`, `collection`, `key` and `atomic` together identify it.
+struct FeedEntry : Document {
+  static void fields(auto& visit, const FeedEntryView& change) {
+    JSON_FIELD("bucket", Bytes, always, change.bucket, "The bucket");
+    JSON_FIELD("collection", Bytes, unless_empty, change.entry.collection, "Only for an item");
+    JSON_FIELD("key", Bytes, always, change.entry.key, "The key, or an item's sort key");
+    JSON_FIELD("atomic", Flag, always, change.atomic, "It is an atomic key or item");
+    JSON_FIELD("found", Flag, always, change.entry.found, "False if it was deleted or has expired");
+    JSON_FIELD("values", Array<Content>, always, change.entry.values,
+               "No value, one value, or siblings. Empty with the parameter `keys`, and for a Redis collection");
+    JSON_FIELD("context", Opaque, always, change.entry.context,
+               "A write with this context replaces these values. Empty for an atomic key");
+    JSON_FIELD("version", Number, if_set, change.entry.version, "With `atomic`: its version, or 0 if it is absent");
+    JSON_FIELD("ttl_ms", Duration, unless_empty, change.ttl_ms, "The time until the whole key is gone");
+    JSON_FIELD("type", AtomicType, unless_empty, change.redis.type, "Only for a Redis collection");
+    JSON_FIELD("elements", AtomicContent, if_set, change.redis.elements, "The elements of a Redis collection");
+    JSON_FIELD("length", Number, unless_empty, change.redis.length, "Their number, including those beyond a `preview`");
+  }
+};
+
+/// The next changes of the feed.
+struct EntryFeed : Document {
+  static void fields(auto& visit, const std::vector<FeedEntryView>& changes, const port::FeedReply& reply) {
+    JSON_FIELD("changes", Array<FeedEntry>, always, changes, "In no order. A key appears at most once");
+    JSON_FIELD("position", Opaque, always, reply.position, "For the body of the next request");
+    JSON_FIELD("more", Flag, always, reply.more, "Further changes may be waiting");
+  }
+};
+
 /// A key that a batch has read.
 struct BatchEntry : Document {
   static void fields(auto& visit, const auto& item, const EntryView& entry, const port::GetReply& read) {

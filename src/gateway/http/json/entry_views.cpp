@@ -89,4 +89,22 @@ AtomicEntryView AtomicEntryViews::operator[](std::size_t index) const {
   return entry;
 }
 
+FeedEntryView FeedEntryView::of(const Call& call, const port::KeyState& state, std::size_t preview) {
+  const ring::Key& key = state.key;
+  FeedEntryView view{
+      .bucket = key.bucket(),
+      .atomic = ring::is_register(key.kind),
+      .entry = {.collection = key.collection(), .key = key.key(), .found = !state.deleted, .context = state.context},
+      .redis = {.type = state.type},
+      .ttl_ms = ttl_of_key(state.ttls_ms)};
+  if (view.atomic) view.entry.version = state.version;
+  if (key.kind != ring::KeyKind::atomic || state.values.empty())
+    view.entry.values = {state.values, state.ttls_ms, call.signer(key.bytes), preview};
+  else if (state.type == ValueType::string)
+    view.entry.values = {.preview = preview, .bare = state.values.front()};
+  else
+    set_content(view.redis, state.values.front(), preview);
+  return view;
+}
+
 }  // namespace starling::gateway::http

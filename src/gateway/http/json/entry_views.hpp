@@ -33,7 +33,7 @@ struct ContentViews {
   std::span<const std::uint64_t> ttls_ms{};
   large::Signer signer{};
   std::size_t preview{};
-  std::optional<BytesView> bare{};  ///< in a packed page, in place of `stored`
+  std::optional<BytesView> bare{};  ///< in a packed page or of an atomic key, in place of `stored`
 };
 
 struct EntryView {
@@ -78,6 +78,16 @@ struct AtomicEntryViews : Listing {
   AtomicEntryView operator[](std::size_t index) const;
 
   std::size_t preview;
+};
+
+struct FeedEntryView {
+  static FeedEntryView of(const Call& call, const port::KeyState& state, std::size_t preview);
+
+  BytesView bucket;
+  bool atomic{};
+  EntryView entry{};
+  AtomicEntryView redis{};  ///< has the type and the elements of a Redis collection
+  std::uint64_t ttl_ms{};
 };
 
 }  // namespace starling::gateway::http

@@ -145,6 +145,7 @@ Result<> pack_option(wire::Packer& packer, const std::string& name, BytesView te
     std::string advice =
         known.empty() ? "this address takes no parameters" : fmt::format("use {}", fmt::join(known, ", "));
     if (endpoint.route->format == Format::json) advice += "; those of a POST go in its JSON body";
+    if (endpoint.route->format == Format::feed) advice += "; the position goes in the JSON body";
     if (endpoint.route->format == Format::pairs)
       advice += "; for buckets and options use /v1/batch/get, /v1/batch/put or /v1/kv";
     return fail(ErrorCode::invalid, fmt::format("there is no parameter {} here: {}", gateway::quoted(name), advice));
