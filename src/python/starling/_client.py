@@ -9,6 +9,7 @@ from typing import (Any, Dict, Generic, Iterable, Iterator, Mapping, Optional, T
 from . import _atomic as atomic
 from . import _items as items
 from ._arguments import Duration, Ttl, check_options, check_timeout, to_bytes
+from ._feed import Feed
 from ._files import File
 from ._item_watch import Follower, ItemWatch, current_position
 from ._large import TRANSFER_TIMEOUT, Progress, Upload, open_value
@@ -346,6 +347,17 @@ class Client(Bucket):
     def buckets(self, *, timeout: Optional[Duration] = None) -> BucketSizes:
         """Returns the sizes of the buckets that have data or defaults, and that the user may read."""
         return self._run(self._ops.with_options(timeout=timeout).buckets())
+
+    def feed(self, *, position: Optional[bytes] = None, from_now: bool = False, bucket: Optional[Text] = None,
+             consumer: Optional[Text] = None, keys_only: bool = False, limit: int = 1000,
+             wait: Optional[Duration] = None) -> Feed:
+        """Yields batches of the keys and items that change after `position`, in one bucket or by default in all.
+
+        Without a position, all existing keys come first, unless `from_now`. Ends after `wait` seconds without a change;
+        with 0, once it has caught up. Raises Refused, named POSITION_EXPIRED, if it must start again.
+        """
+        return Feed(self._run, self._ops, position, wait, from_now=from_now, bucket=bucket, consumer=consumer,
+                    keys_only=keys_only, limit=limit)
 
     def call(self, method: str, *params: Any, timeout: Optional[Duration] = None) -> Any:
         """Calls any method of the client protocol, on a configured node if one is reachable."""
