@@ -1,0 +1,148 @@
+#include "sim/workloads/feed_reader.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/world/rings.hpp"
+
+namespace starling::sim {
+
+namespace {
+
+constexpr const char* feed_rule = "change feed";
+
+using ScannedKeys = std::map<ring::Key, port::ScanReply::Item>;
+
+ring::Key scanned_key(const port::ScanReply::Item& item) {
+  const auto [bucket, name] = ring::split_names(item.key);
+  if (item.collection.empty())
+    return (item.version == 0 ? ring::Key::make : ring::Key::make_atomic)(bucket, name).value();
+  const ring::Key key = ring::Key::make_item(bucket, item.collection, name).value();
+  return item.version == 0 ? key : key.atomic_item();
+}
+
+std::optional<ScannedKeys> scan_all_kinds(World& world, HostIndex host) {
+  ScannedKeys keys;
+  for (port::ScanRequest scan : {port::ScanRequest{}, {.atomic = true}, {.items = true}}) {
+    scan.bucket = port::every_bucket;
+    scan.r = {QuorumLevel::Kind::quorum};
+    do {
+      const auto reply = world.ask(host, scan);
+      const auto* page = reply ? std::get_if<port::ScanReply>(&*reply) : nullptr;
+      if (page == nullptr) return std::nullopt;
+      for (const port::ScanReply::Item& item : page->items) keys[scanned_key(item)] = item;
+      scan.cursor = page->cursor;
+    } while (!scan.cursor.empty());
+  }
+  return keys;
+}
+
+/// The feed tells of an expiry only once the value is removed, so a reader applies the deadlines itself.
+std::set<BytesView> unexpired_values(const auto& state, WallTime now) {
+  std::set<BytesView> values;
+  for (std::size_t i = 0; i < state.values.size(); ++i)
+    if (state.deadlines.empty() || state.deadlines[i] == 0 || state.deadlines[i] > now.unix_ms)
+      values.insert(state.values[i]);
+  return values;
+}
+
+}  // namespace
+
+void FeedReader::start(Instant until) {
+  request.limit = random_.chance(1, 2) ? 0 : static_cast<std::uint32_t>(1 + random_.below(20));
+  keep_reading(until);
+}
+
+void FeedReader::keep_reading(Instant until) {
+  const Duration pause = 1ms * static_cast<int>(random_.below(random_.chance(1, 30) ? 10'000 : 500));
+  world_.agenda().after(pause, [this, until] {
+    if (world_.now() >= until || is_verifying_) return;
+    request.timeout = 1ms * static_cast<int>(1 + random_.below(3000));
+    world_.host(random_.below(world_.hosts())).ask(request, [this, until](const auto& reply) {
+      if (is_verifying_) return;
+      apply(reply, !random_.chance(1, 10));
+      keep_reading(until);
+    });
+  });
+}
+
+bool FeedReader::poll(HostIndex host, bool saves_position) {
+  request.timeout = 1ms;
+  return apply(world_.ask(host, request), saves_position);
+}
+
+bool FeedReader::apply(const std::optional<port::ClientReply>& reply, bool saves_position) {
+  if (!reply) return false;
+  if (const auto* failure = std::get_if<port::Failure>(&*reply)) {
+    last_error = failure->error;
+    if (last_error->code == ErrorCode::invalid) report(last_error->message);
+    if (last_error->code == ErrorCode::position_expired) {
+      restarts += last_error->message;
+      request.position.clear();
+    }
+    return false;
+  }
+  const auto& batch = std::get<port::FeedReply>(*reply);
+  if (request.limit != 0 && batch.changes.size() > request.limit) report("a batch exceeds its limit");
+  if (request.position.empty()) {
+    copy.clear();
+    unsaved_.clear();
+  }
+  std::set<ring::Key> keys;
+  for (const port::KeyState& change : batch.changes) {
+    if (!keys.insert(change.key).second) report("a batch has a key twice");
+    copy[change.key] = change;
+    if (change.deleted) copy.erase(change.key);
+    unsaved_.erase(change.key);
+  }
+  delivered += keys.size();
+  if (saves_position)
+    request.position = batch.position;
+  else
+    unsaved_.merge(keys);
+  request.from_now = false;
+  return !batch.more;
+}
+
+std::string FeedReader::compare(HostIndex host) {
+  auto stored = scan_all_kinds(world_, host);
+  const auto info = world_.ask(host, port::InfoRequest{});
+  if (!stored || !info) return "the cluster cannot be scanned";
+  const WallTime now = std::get<port::InfoReply>(*info).time;
+  for (const auto& [key, state] : copy) stored->try_emplace(key);
+  for (const auto& [key, item] : *stored) {
+    if (request.bucket != port::every_bucket && key.bucket() != request.bucket && !copy.contains(key)) continue;
+    // A position cannot tell of the loss of a write that was delivered after it.
+    if (unsaved_.contains(key) && !world_.losses().empty()) continue;
+    const port::KeyState state = copy.contains(key) ? copy.at(key) : port::KeyState{};
+    const std::set<BytesView> copied = unexpired_values(state, now), found = unexpired_values(item, now);
+    if (copied != found || (!found.empty() && state.version != item.version))
+      return fmt::format("the copy of {}/{}/{} differs: it has {} values and version {}, the cluster {} and {}",
+                         key.bucket(), key.collection(), key.key(), copied.size(), state.version, found.size(),
+                         item.version);
+  }
+  return {};
+}
+
+void FeedReader::verify(Duration within) {
+  constexpr Duration missing_replica_timeout = 35s;  // only then does a position with its writes expire
+  is_verifying_ = true;
+  const auto ring = ring_of(world_);
+  if (!ring || !ring->policy().allows(ring::Feature::change_feed)) return;
+  request.limit = 0;
+  std::string fault = "no member is ready";
+  for (const Instant end = world_.now() + within + missing_replica_timeout; !fault.empty() && world_.now() < end;) {
+    const HostIndex host = random_.below(world_.hosts());
+    if (world_.host(host).ready() && ring->find(world_.host(host).id()) != nullptr)
+      fault = poll(host) ? compare(host) : "the reader does not catch up: " + last_error.value_or(Error{}).message;
+    world_.run_for(100ms);
+  }
+  verdict_.coverage.judge(feed_rule);
+  if (!fault.empty()) report(fault);
+}
+
+void FeedReader::report(const std::string& fault) { verdict_.report(feed_rule, 0, fault); }
+
+}  // namespace starling::sim

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "sim/check/violation.hpp"
+#include "sim/world/world.hpp"
+
+namespace starling::sim {
+
+/// Keeps a copy of a cluster by its change feed. It asks any node, pauses, and sometimes loses its last position as if
+/// it had crashed before saving it. The rule "change feed":
+///
+/// - No batch exceeds its limit or has a key twice, and no position is refused as invalid.
+/// - In the healed cluster the reader catches up, and its copy then equals what scans of a majority find.
+class FeedReader {
+ public:
+  FeedReader(World& world, std::uint64_t seed, Verdict& verdict)
+      : world_(world), random_(~seed * 127), verdict_(verdict) {}
+
+  void start(Instant until);
+  /// Judges the copy, unless the cluster's upgrade is unfinished.
+  void verify(Duration within);
+
+  /// Makes one request that does not wait, and applies it. Returns whether the reader has caught up.
+  bool poll(HostIndex host, bool saves_position = true);
+  /// Returns how the copy differs from the cluster; empty if they are equal.
+  std::string compare(HostIndex host);
+
+  port::FeedRequest request;  ///< the next one
+  std::map<ring::Key, port::KeyState> copy;
+  std::size_t delivered{};
+  std::string restarts;  ///< their messages
+  std::optional<Error> last_error;
+
+ private:
+  void keep_reading(Instant until);
+  bool apply(const std::optional<port::ClientReply>& reply, bool saves_position);
+  void report(const std::string& fault);
+
+  World& world_;
+  Random random_;
+  Verdict& verdict_;
+  bool is_verifying_{};
+  std::set<ring::Key> unsaved_;  ///< were last delivered by a batch whose position is lost
+};
+
+}  // namespace starling::sim
