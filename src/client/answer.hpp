@@ -6,6 +6,7 @@
 #include "protocol/results/atomic.hpp"
 #include "protocol/results/backup.hpp"
 #include "protocol/results/cluster.hpp"
+#include "protocol/results/feed.hpp"
 #include "protocol/results/large.hpp"
 #include "protocol/results/node.hpp"
 #include "protocol/results/policy.hpp"
@@ -13,6 +14,7 @@
 #include "starling/backup.hpp"
 #include "starling/buckets.hpp"
 #include "starling/collection.hpp"
+#include "starling/feed.hpp"
 #include "starling/links.hpp"
 #include "starling/users.hpp"
 
@@ -55,6 +57,7 @@ auto result_type(api::TraceStep&) -> results::TraceStep;
 auto result_type(api::Origin&) -> results::Origin;
 auto result_type(api::ScanPage&) -> results::Page;
 auto result_type(api::ItemChanges&) -> results::ItemChanges;
+auto result_type(api::FeedBatch&) -> results::FeedBatch;
 auto result_type(api::AtomicValue&) -> results::AtomicState;
 auto result_type(api::AtomicWritten&) -> results::AtomicWritten;
 auto result_type(api::AtomicCount&) -> results::Counter;
@@ -124,9 +127,10 @@ inline void read_whole(Field& whole, results::Read list, api::Reading& reading) 
   reading = std::move(read);
 }
 
-/// A Holding has each type and time with its value.
-inline void read_whole(Field& whole, results::Read list, api::Holding& holding) {
-  struct : api::Holding {
+/// Reads a struct that has each type and time with its value.
+template <class Holder>
+void read_with_values(Field& whole, auto list, Holder& holding) {
+  struct : Holder {
     std::vector<std::string> content_types;
     std::vector<std::chrono::milliseconds> ttls;
   } read;
@@ -136,6 +140,14 @@ inline void read_whole(Field& whole, results::Read list, api::Holding& holding) 
     if (i < read.ttls.size()) read.values[i].ttl = read.ttls[i];
   }
   holding = std::move(read);
+}
+
+inline void read_whole(Field& whole, results::Read list, api::Holding& holding) {
+  read_with_values(whole, list, holding);
+}
+
+inline void read_whole(Field& whole, results::FeedChange list, api::FeedChange& change) {
+  read_with_values(whole, list, change);
 }
 
 inline void read_whole(Field& whole, results::StoredKey, api::StoredKey& stored) {

@@ -2,7 +2,7 @@ client_sources = files(
   'administration.cpp', 'atomic.cpp', 'background.cpp', 'backup.cpp', 'batch.cpp', 'bulk.cpp', 'call_pool.cpp',
   'client.cpp', 'cluster_view.cpp', 'connection.cpp', 'credentials.cpp', 'dispatcher.cpp', 'endpoint.cpp', 'error.cpp',
   'forks.cpp', 'large.cpp', 'lock.cpp', 'loop.cpp', 'request.cpp', 'resolver.cpp', 'retry.cpp', 'router.cpp',
-  'collection.cpp', 'links.cpp', 'sort_key.cpp', 'update.cpp', 'upload.cpp', 'watch.cpp', 'window.cpp')
+  'collection.cpp', 'feed.cpp', 'links.cpp', 'sort_key.cpp', 'update.cpp', 'upload.cpp', 'watch.cpp', 'window.cpp')
 if programs
   # With the look-up of names, so that a program needs no library of that room.
   client_lib = static_library('client', client_sources,

@@ -12,7 +12,7 @@ import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 sys.path += [str(ROOT / folder) for folder in ("tools/python", "src/python", "tests/released")]
-from crossings import links, restore_events, typescript  # noqa: E402, F401
+from crossings import feed, links, restore_events, typescript  # noqa: E402, F401
 from crossings.cluster import Column  # noqa: E402
 from crossings.events import EVENTS, Unavailable  # noqa: E402
 from crossings.features import FEATURES  # noqa: E402

@@ -20,6 +20,8 @@ test('system every client', python, args: files('every_client_test.py'), env: sy
   depends: [kvnode, kvcli, example], suite: 'system', timeout: patience)
 test('system reference pages', python, args: [files('reference_test.py'), 'Pages'], env: system_env,
   depends: [kvnode, kvcli], suite: 'system', timeout: patience)
+test('system feed', python, args: files('feed_test.py'), env: system_env, depends: [kvnode, kvcli], suite: 'system',
+  timeout: patience)
 test('system dashboard', python, args: files('dashboard_test.py'), suite: 'system')
 
 # The others are deep. Those with a higher priority take minutes, and begin early so that none runs alone at the end.

@@ -41,7 +41,7 @@ ASYNC_FORMS = {
     "ThreadSession": "LoopSession",
     "raise StopIteration": "raise StopAsyncIteration",
     r"\bupload_from\b": "async_upload_from",
-    r"\b(Bucket|Client|Collection|File|Follower|ItemWatch|Lock|Mirror|ScanIterator|Source|Watch)\b": r"Async\1",
+    r"\b(Bucket|Client|Collection|Feed|File|Follower|ItemWatch|Lock|Mirror|ScanIterator|Source|Watch)\b": r"Async\1",
     r"__(iter|next|enter|exit)__": r"__a\1__",
     r"(self[\w.]*\._run|self\._sessions\.current\(\)\.run|self\.close|async_upload_from)\(": r"await \1(",
 }
