@@ -18,6 +18,11 @@ constexpr std::size_t commit_bytes_beside = 512 * 1024;
 std::size_t rows_of(const storage::Command& command) {
   if (const auto* remove = std::get_if<storage::RemoveExpired>(&command))
     return std::max<std::size_t>(remove->puts.size() + remove->merges.size(), 1);
+  if (const auto* linked = std::get_if<storage::MergeLinked>(&command)) {
+    std::size_t rows = 0;
+    for (const auto& partition : linked->partitions) rows += partition.rows.size();
+    return std::max<std::size_t>(rows, 1);
+  }
   const auto* page = std::get_if<storage::MergePage>(&command);
   return page == nullptr ? 1 : std::max<std::size_t>(page->rows.size(), 1);
 }
