@@ -45,6 +45,14 @@ DotSet DotSet::intersection(const DotSet& other) const {
   return {base_, above_ & theirs};
 }
 
+DotSet DotSet::without(const DotSet& other) const {
+  Bitmap rest = above_;
+  if (other.base_ < base_) rest.addRange(other.base_ + 1, base_ + 1);
+  rest -= other.above_;
+  if (!rest.isEmpty() && rest.minimum() <= other.base_) remove_up_to(rest, other.base_);
+  return {0, std::move(rest)};
+}
+
 bool DotSet::contains(std::uint64_t n) const {
   if (n <= base_) return n != 0;
   return n <= counter_max && above_.contains(static_cast<std::uint32_t>(n));
@@ -53,6 +61,7 @@ bool DotSet::contains(std::uint64_t n) const {
 bool DotSet::covers(const DotSet& other) const {
   // base_+1 is missing here, by the invariant: a higher base elsewhere is not covered.
   if (other.base_ > base_) return false;
+  if (other.above_.isEmpty()) return true;
   const Bitmap beyond = other.above_ - above_;
   return beyond.isEmpty() || beyond.maximum() <= base_;
 }

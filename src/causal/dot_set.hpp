@@ -18,6 +18,7 @@ class DotSet {
   bool add(std::uint64_t n);
   void join(const DotSet& other);
   DotSet intersection(const DotSet& other) const;
+  DotSet without(const DotSet& other) const;
   bool contains(std::uint64_t n) const;
   /// Every counter of `other` is here too.
   bool covers(const DotSet& other) const;

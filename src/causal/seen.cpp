@@ -40,6 +40,18 @@ Seen Seen::intersection(const Seen& other) const {
   return both;
 }
 
+Seen Seen::without(const Seen& other) const {
+  Seen rest;
+  for (const auto& [actor, dots] : actors_) {
+    const DotSet* theirs = other.find(actor);
+    if (theirs == nullptr)
+      rest.join(actor, dots);
+    else if (theirs->base() < dots.max())
+      rest.join(actor, dots.without(*theirs));
+  }
+  return rest;
+}
+
 Seen Seen::up_to(const VersionVector& limits) const {
   Seen covered;
   for (const Dot limit : limits.entries()) covered.join(limit.actor, {limit.n, {}});
@@ -62,6 +74,10 @@ bool Seen::covers(const Seen& other) const {
     const DotSet* mine = find(entry.first);
     return mine != nullptr && mine->covers(entry.second);
   });
+}
+
+bool Seen::covers(const Seen& other, const VersionVector& limits) const {
+  return base_.covers(limits) || covers(other.up_to(limits));
 }
 
 std::uint64_t Seen::max(ActorId actor) const {

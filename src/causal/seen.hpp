@@ -20,12 +20,17 @@ class Seen {
   /// Replaces the set of one actor by its union with `dots`.
   void join(ActorId actor, const DotSet& dots);
   Seen intersection(const Seen& other) const;
+  /// Returns the dots that `other` lacks.
+  Seen without(const Seen& other) const;
   /// Returns the dots that `limits` covers.
   Seen up_to(const VersionVector& limits) const;
   /// Returns the highest dot of each actor.
   VersionVector maxima() const;
   bool contains(Dot dot) const;
   bool covers(const Seen& other) const;
+  /// Returns covers(other.up_to(limits)), mostly without building that set.
+  bool covers(const Seen& other, const VersionVector& limits) const;
+  bool empty() const { return actors_.empty(); }
   /// The highest counter seen of an actor, 0 for none.
   std::uint64_t max(ActorId actor) const;
 

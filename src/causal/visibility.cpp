@@ -45,12 +45,14 @@ bool competes(const Sibling& sibling, bool latest_bucket) {
   return (sibling.flags & overwrite_flag) != 0 || (latest_bucket && (sibling.flags & (keep_flag | touch_flag)) == 0);
 }
 
+bool is_later(const Sibling& a, const Sibling& b) { return std::tie(a.hlc, a.dot) > std::tie(b.hlc, b.dot); }
+
 const Sibling* winner_of(const Object& object, bool latest_bucket) {
   // Dots break ties, so all replicas pick the same winner. Expired values compete too, or a loser would reappear.
   const Sibling* winner = nullptr;
   for (const Sibling& sibling : object.siblings)
     if (competes(sibling, latest_bucket) &&
-        (winner == nullptr || std::tie(sibling.hlc, sibling.dot) > std::tie(winner->hlc, winner->dot)))
+        (winner == nullptr || is_later(sibling, *winner) != planted(Bug::earlier_overwrite_wins)))
       winner = &sibling;
   return winner;
 }

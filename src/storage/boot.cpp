@@ -88,7 +88,7 @@ class Booting {
     boot_.records.erase(Verification::record_name);
     boot_.records.erase(reaped_record);
     std::erase_if(boot_.records, [](const auto& record) {
-      return record.first.starts_with(seen_record_prefix) || record.first.starts_with(reaped_items_prefix);
+      return record.first.starts_with(seen_record_prefix) || record.first.starts_with(reaped_dots_prefix);
     });
     find_identity();
     find_unsynced_dots();
@@ -162,6 +162,7 @@ class Booting {
 
   Result<> write() {
     auto done = write_identity();
+    if (done && boot_.fresh) done = save_sealed_record(engine_, reaped_record, encode_reaped_record(0));
     if (done && marks_fork_) done = save_sealed_record(engine_, own_actors_record, "1");
     return done && !changed_.empty() ? engine_.save_states(changed_) : done;
   }

@@ -16,6 +16,7 @@
 #include "format/key.hpp"
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
+#include "storage/feed_commands.hpp"
 #include "storage/healing_commands.hpp"
 #include "storage/item_scan.hpp"
 #include "storage/write_memory.hpp"
@@ -201,7 +202,9 @@ struct MergePage {
   std::optional<causal::Seen> seen{};
   bool transferred{};  ///< the partition is new here, so nothing is known of the writes that these rows replaced
   std::vector<Inventory> inventories{};  ///< of the page's range: the values that they show as replaced go
-  causal::VersionVector reaped{};        ///< with `seen`: the sender's ReapedItems
+  Boxed<ReapedDots> reaped{};            ///< the sender's
+  /// A link leaves no hints, so such pulls are routine: the partition stays verified unless it lacks a reaped delete.
+  bool follows_link{};
 };
 
 /// Keeps a hint: we owe `target` the present state of this key. Durable when answered.
@@ -319,7 +322,8 @@ struct Command
     : std::variant<Get, GetDigest, Put, Merge, Scan, KeepHint, KeepPayload, CountHints, ListHints, SettleHints,
                    MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey, BuildTree, DropTree, SumLeaves,
                    ScanUnseen, ListDigests, MergePage, Reap, Recover, RefuseReads, ListPartitions, Measure,
-                   DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets, GetDigests, RemoveExpired> {
+                   DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets, GetDigests, RemoveExpired,
+                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -334,7 +338,8 @@ struct Answer
                    ListHintsAnswer, CheckActorsAnswer, ListActorsAnswer, SurveyAnswer, BuildTreeAnswer, SumLeavesAnswer,
                    ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer, RecoverAnswer, ListPartitionsAnswer, MeasureAnswer,
                    DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer, DigestsAnswer,
-                   RemoveExpiredAnswer> {
+                   RemoveExpiredAnswer, ReadChangesAnswer, ListHeldAnswer, FindChangedAnswer, MergeLinkedAnswer,
+                   DeleteAbsentAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

@@ -4,11 +4,13 @@
 #include <optional>
 #include <vector>
 
+#include "base/boxed.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
 #include "causal/object.hpp"
 #include "causal/seen.hpp"
 #include "format/key.hpp"
+#include "storage/reaped_dots.hpp"
 
 /// The commands with which replicas find what they lack, and prove what may go: part of
 /// storage::Command and storage::Answer. A Merkle tree (storage/merkle_tree.hpp) says whether two
@@ -78,7 +80,7 @@ struct ScanUnseenAnswer {
   ring::Key complete_to;  ///< all up to this key was looked at; empty bytes: to the end
   causal::Seen held{};    ///< with `lists_held`: the dots of all siblings in this page's range
   std::vector<Token> old_keys{};  ///< and, in order, its atomic keys with a proposal from before `stale_before`
-  causal::VersionVector reaped{};  ///< see reaped_items.hpp
+  Boxed<ReapedDots> reaped{};
 };
 
 /// Removes the tombstones that every one of `witnesses` (all other replicas) has seen, and rows that
@@ -88,8 +90,11 @@ struct Reap {
   PartitionId partition;
   std::vector<causal::Seen> witnesses;
   causal::Seen aged{};  ///< a retry record must also be among these dots
-  /// An excluded replica is no witness. It will learn of a delete from `seen`, so that must cover the row's context.
+  /// An excluded replica or a suspended site is no witness. It will learn of a delete from `seen`, so that must cover
+  /// the row's context.
   bool excludes{};
+  /// What each consumer has confirmed, perhaps abbreviated. It must have a tombstone and all dots before it.
+  std::vector<causal::Seen> consumers{};
 };
 struct ReapAnswer {
   std::uint64_t reaped{};         ///< tombstones

@@ -19,6 +19,10 @@ void PendingChanges::add(const Command& command) {
     partitions_.erase(std::unique(partitions_.begin(), partitions_.end()), partitions_.end());
     return;
   }
+  if (const auto* linked = std::get_if<MergeLinked>(&command)) {
+    for (const MergeLinked::Partition& page : linked->partitions) partitions_.push_back(page.partition);
+    return;
+  }
   // A command that is not listed hides everything, so a new one cannot expose unsynced changes by omission.
   if (const auto* page = std::get_if<MergePage>(&command))
     partitions_.push_back(page->partition);
@@ -26,6 +30,8 @@ void PendingChanges::add(const Command& command) {
     partitions_.push_back(reap->partition);
   else if (const auto* drop = std::get_if<DropPartition>(&command))
     partitions_.push_back(drop->partition);
+  else if (const auto* absent = std::get_if<DeleteAbsent>(&command))
+    partitions_.push_back(absent->keys.partition);
   else
     hides_all_ = true;
 }

@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/byte_stream.hpp"
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/hash.hpp"
@@ -15,8 +16,9 @@ namespace starling::storage {
 inline constexpr std::string_view reserved_prefix = "storage.";
 /// Present after a clean stop; holds the Merkle trees.
 inline constexpr const char* clean_stop_record = "storage.clean_stop";
-/// Holds WriteMemory::reaped_ms, and since release 0.6.0 one more byte, which says that ReapedItems is up to date.
+/// Holds WriteMemory::reaped_ms, and since release 0.6.0 one more byte, which says that ReapedRecords is complete.
 inline constexpr const char* reaped_record = "storage.reaped";
+inline Bytes encode_reaped_record(std::uint64_t reaped_ms) { return encode_varint(reaped_ms) + '\1'; }
 
 /// A named record, sealed with its name.
 inline Result<> save_sealed_record(Engine& engine, const std::string& name, Bytes bytes) {

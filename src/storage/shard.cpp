@@ -34,7 +34,7 @@ Attempt* attempt_at(std::span<Attempt> attempts, std::size_t index) {
 /// Returns whether the command has no effect before it calls stop_deferring().
 bool reads_first(const Command& command) {
   if (is_read(command)) return !is_any_of<LookForRoom>(command);
-  return is_any_of<Put, Merge, Reap, KeepHint, KeepPayload, DropPartition>(command);
+  return is_any_of<Put, Merge, Reap, KeepHint, KeepPayload, DropPartition, DeleteAbsent>(command);
 }
 
 }  // namespace
@@ -196,6 +196,9 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     answers.push_back(*std::move(outcome));
   }
   if (auto written = write_new_rows(); !written) return written;
+  // Any write may have brought the last dot that an offer was waiting for. This touches no further partition.
+  for (const PartitionId partition : touched_)
+    if (!slots_[partition.value].offers.empty()) adopt_met_offers(partition);
   if (auto saved = verification_.save(*engine_); !saved) return saved;
   if (auto saved = replaced_.spilled().save(*engine_); !saved) return saved;
   if (auto saved = save_reaped(); !saved) return saved;
@@ -221,6 +224,7 @@ void Shard::undo(const Error& failure) {
   new_rows_.clear();
   digests_.clear();
   item_changes_ = ItemChanges();
+  changes_.clear();
   replaced_.clear();
   const bool full = failure.code == ErrorCode::disk_full;
   if (!full || (!planted(Bug::batch_not_undone) && !load_states()) || !count_hints()) poison(failure);
@@ -277,6 +281,13 @@ void Shard::touch(PartitionId partition) {
   if (!std::exchange(slot(partition).touched, true)) touched_.push_back(partition);
 }
 
+void Shard::adopt(PartitionId partition, const causal::Seen& seen) {
+  Slot& slot = this->slot(partition);
+  slot.unreceived.on_adopted(slot.state.seen(), seen);
+  slot.state.join_seen(seen);
+  touch(partition);
+}
+
 // --- Rows -------------------------------------------------------------------------------------
 
 Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key& key,
@@ -317,6 +328,7 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   if (!stripped.context.empty())
     slot(partition).unreceived.on_stored(stripped.context, slot(partition).state.seen(), replaced_.now_ms());
   if (!item_changes_.empty()) item_changes_.record(key, stripped, slot(partition).state.seen(), replaced_.now_ms());
+  if (!changes_.empty()) changes_.record(partition, key, stripped, origin_, replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());
   if (share) {

@@ -12,6 +12,7 @@
 #include "base/random.hpp"
 #include "causal/partition_state.hpp"
 #include "storage/access.hpp"
+#include "storage/change_cache.hpp"
 #include "storage/command_order.hpp"
 #include "storage/commands.hpp"
 #include "storage/digest_cache.hpp"
@@ -20,7 +21,7 @@
 #include "storage/kept_trees.hpp"
 #include "storage/partition_index.hpp"
 #include "storage/pending_changes.hpp"
-#include "storage/reaped_items.hpp"
+#include "storage/reaped_records.hpp"
 #include "storage/recent_changes.hpp"
 #include "storage/replaced_writes.hpp"
 #include "storage/seen_snapshot.hpp"
@@ -36,6 +37,7 @@ struct ShardOptions {
   std::size_t tree_rows = 500;          ///< read in one step of building a Merkle tree
   /// Monotonic. Dates the replaced writes; while it stands still, the shard vouches for no time at all.
   std::function<Instant()> clock = [] { return Instant{}; };
+  std::size_t change_bytes = ChangeCache::default_bytes;
 };
 
 /// Executes commands on one engine, and keeps the states of its partitions in memory.
@@ -105,6 +107,7 @@ class Shard {
     UnreceivedWrites unreceived{};
     RecentChanges recent{};
     std::uint64_t missed_deletes{};  ///< how often it has adopted dots of items whose tombstones may be reaped
+    causal::WaitingOffers offers{};
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
   };
@@ -131,6 +134,7 @@ class Shard {
       : engine_(&engine),
         random_(random),
         digests_(options.digests),
+        changes_(options.change_bytes),
         replaced_(options.replaced, options.clock),
         hints_max_(options.hints_max),
         tree_rows_(options.tree_rows) {}
@@ -193,6 +197,23 @@ class Shard {
   Outcome<Answer> execute(const MeasureBuckets& measure);
   Outcome<Answer> execute(const LookForRoom& look);
   Outcome<Answer> execute(const DropPartition& drop);
+  Outcome<Answer> execute(const ReadChanges& read);
+  Outcome<Answer> execute(const ListHeld& list);
+  Outcome<Answer> execute(const FindChanged& find);
+  Outcome<Answer> execute(const MergeLinked& linked);
+  Outcome<Answer> execute(const DeleteAbsent& remove);
+
+  /// Has the cache record the partition's writes. Fails if the partition may not be read.
+  Result<> follow_changes(PartitionId partition);
+  /// Retires the partition's actor if another site has seen more of it than it has issued. Returns whether it did.
+  bool retire_actor_behind(PartitionId partition, const causal::Seen& seen_elsewhere);
+  /// Joins as many of the rows as it can.
+  Outcome<void> merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items);
+  MergeLinkedAnswer::Partition take_offer(const MergeLinked::Partition& page);
+  void adopt_met_offers(PartitionId partition);
+  /// Adopts the `seen` of a pull's last page.
+  void adopt_pulled(const MergePage& page);
+  void adopt(PartitionId partition, const causal::Seen& seen);
 
   /// In a transaction that has begun, up to its commit. One answer for each command, if all of it goes well.
   Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers,
@@ -235,7 +256,8 @@ class Shard {
   Place place_of(PartitionId partition, const ring::Key& key, const causal::Object& object, bool exists);
   Result<> keep(const Place& place, const causal::Object& stripped);
   Result<> strip_and_keep(const Place& place, causal::Object& filled);
-  Result<std::vector<Found>> find_spent(const PartitionIndex& index, const Reap& reap, ring::Key& position);
+  Result<std::vector<Found>> find_spent(const PartitionIndex& index, const std::vector<causal::Seen>& witnesses,
+                                        ring::Key& position);
   bool admits_hint() const { return hints_total_ < hints_max_ && engine_->index_usage().admits_put(); }
   Result<KeptHint> keep_hint(const Engine::Hint& hint);
   Result<> add_hint(const Engine::Hint& hint);
@@ -263,10 +285,12 @@ class Shard {
   AwaitedReads* awaited_{};  ///< of the running command, as long as it can be parked
   DigestCache digests_;
   ItemChanges item_changes_;
+  ChangeCache changes_;
+  ClusterId origin_;  ///< of the rows that a link is merging
   ReplacedWrites replaced_;
   std::uint64_t reaped_ms_{};  ///< as in WriteMemory; durable
-  std::uint64_t saved_reaped_ms_{};
-  ReapedItems reaped_items_;
+  std::optional<std::uint64_t> saved_reaped_ms_;  ///< unset if the record has to be written
+  ReapedRecords reaped_;
   Verification verification_;
   std::uint64_t hints_max_;
   std::size_t tree_rows_;

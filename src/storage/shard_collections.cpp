@@ -24,7 +24,7 @@ Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen&
   const std::size_t limit = scan.rows_max + 1;  // one more shows whether the range ends
   ItemChanges::Found found =
       item_changes_.find(range, wanted, limit, {seen, slot.life + slot.missed_deletes}, replaced_.now_ms());
-  answer.lacks_deletes = !found.has_all_deletes && !wanted.since.covers(seen.up_to(reaped_items_.of(scan.partition)));
+  answer.lacks_deletes = !found.has_all_deletes && !wanted.since.covers(seen, reaped_.of(scan.partition).items);
 
   if (found.walk && (found.names.size() < limit || found.walk->range.start <= *found.names.rbegin())) {
     ItemChanges::Walk& walk = *found.walk;

@@ -80,6 +80,8 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   slot.state = {};
   slot.index.reset();
   slot.recent = {};
+  slot.offers = {};
+  changes_.forget(drop.partition);
   slot.damaged = false;
   verification_.confirm(drop.partition, verification_.stamp(drop.partition));
   slot.going = more;

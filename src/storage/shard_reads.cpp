@@ -37,6 +37,8 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
       .received_ms = replaced_.now_ms() - since,
       .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms()),
       .found_nothing = replaced_.spilled().has_found_nothing(key, write_id)};
+  // A link brings only the last of a key's writes. The others were made at another site, and are no attempts of ours.
+  std::erase_if(memory.unreceived, [&](const auto& one) { return reaped_.of(partition).is_imported(one.actor); });
   for (const UnreceivedActor& one : memory.unreceived) memory.received_ms = std::min(memory.received_ms, one.age_ms);
   return memory;
 }

@@ -3,6 +3,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/planted.hpp"
+#include "causal/abbreviation.hpp"
 #include "causal/retry_record.hpp"
 #include "storage/records.hpp"
 #include "storage/row_page.hpp"
@@ -24,32 +25,53 @@ bool seen_by_all(causal::Dot dot, const std::vector<causal::Seen>& witnesses) {
   return std::ranges::all_of(witnesses, has_seen);
 }
 
+/// Returns the dots of `own` before the first of each actor that the consumer lacks. Reaping a later tombstone would
+/// raise the ReapedDots beyond that gap, and the consumer would have to start again.
+causal::Seen confirmed_prefix(const causal::Seen& own, const causal::Seen& confirmed) {
+  const causal::Seen lacking = own.without(causal::resolve(confirmed, own));
+  causal::VersionVector limits;
+  for (const auto& [actor, dots] : own.actors()) {
+    const causal::DotSet* gaps = lacking.find(actor);
+    if (gaps == nullptr)
+      limits.advance({actor, dots.max()});
+    else if (gaps->base() == 0)
+      limits.advance({actor, gaps->above().minimum() - 1});
+  }
+  return own.up_to(limits);
+}
+
 }  // namespace
 
 Result<> Shard::load_reaped() {
   const auto record = load_sealed_record(*engine_, reaped_record);
   if (!record) return std::unexpected(record.error());
-  const auto damaged = reaped_items_.load(*engine_);
+  const auto damaged = reaped_.load(*engine_);
   if (!damaged) return std::unexpected(damaged.error());
   ByteReader in(*record);
   reaped_ms_ = in.varint();
   const bool by_older_release = reaped_ms_ != 0 && in.finished();
   saved_reaped_ms_ = by_older_release ? 0 : reaped_ms_;
-  for (PartitionId partition; partition.value < slots_.size(); ++partition.value)
-    if (by_older_release || std::ranges::count(*damaged, partition) > 0)
-      reaped_items_.raise(partition, slot(partition).state.seen().maxima());
+  for (PartitionId partition; partition.value < slots_.size(); ++partition.value) {
+    const causal::Seen& seen = slot(partition).state.seen();
+    const bool is_damaged = std::ranges::count(*damaged, partition) > 0;
+    if (by_older_release || is_damaged) reaped_.raise(partition, ReapedDots::all_of(seen));
+    if (!record->empty()) continue;
+    // An older release has reaped nothing here, but it may have taken over the `seen` of a replica that had.
+    reaped_.raise(partition, {.for_sites = seen.maxima()});
+    saved_reaped_ms_.reset();
+  }
   return {};
 }
 
 Result<> Shard::save_reaped() {
-  if (auto saved = reaped_items_.save(*engine_); !saved) return saved;
+  if (auto saved = reaped_.save(*engine_); !saved) return saved;
   if (std::exchange(saved_reaped_ms_, reaped_ms_) == reaped_ms_) return {};
-  return save_sealed_record(*engine_, reaped_record, encode_varint(reaped_ms_) + '\1');
+  return save_sealed_record(*engine_, reaped_record, encode_reaped_record(reaped_ms_));
 }
 
 /// Reads the next spent rows after `position`, and advances it. Changes nothing, so it may run again.
-Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index, const Reap& reap,
-                                                    ring::Key& position) {
+Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
+                                                    const std::vector<causal::Seen>& witnesses, ring::Key& position) {
   std::vector<Found> rows;
   std::size_t bytes = 0;
   std::size_t visited = 0;  // a leaf of a collection may hold thousands of rows for one that is spent
@@ -62,7 +84,7 @@ Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
     return RowPage::Verdict::taken;
   };
   const auto may_go = [&](Token, const RowSummary& summary) {
-    return summary.spent && (!summary.single || seen_by_all(*summary.only_dot(), reap.witnesses));
+    return summary.spent && (!summary.single || seen_by_all(*summary.only_dot(), witnesses));
   };
   while (auto leaves = index.tree().next_spent(position.token)) {
     if (engine_->has_summaries()) leaves->last = index.tree().partition().last;  // one scan reads its rows together
@@ -89,23 +111,26 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   ReapAnswer answer;
   if (!slot.index || !slot.index->built()) return answer;
   ring::Key position = slot.index->reaped_to();
-  auto rows = find_spent(*slot.index, reap, position);
+  std::vector<causal::Seen> witnesses = reap.witnesses;
+  for (const causal::Seen& confirmed : reap.consumers)
+    witnesses.push_back(confirmed_prefix(slot.state.seen(), confirmed));
+  auto rows = find_spent(*slot.index, witnesses, position);
   if (!rows) return std::unexpected(std::move(rows.error()));
   if (auto fetched = prefetch({}); !fetched) return std::unexpected(std::move(fetched.error()));
   slot.index->reaped_up_to(std::move(position));
-  causal::VersionVector of_items;
+  ReapedDots reaped;
   for (auto& [key, object] : *rows) {
     if (reap.excludes && !slot.state.seen().base().covers(object.context)) continue;
     Place place = place_of(reap.partition, key, object, true);
     place.asked_for = object.live();  // otherwise no digest is cached
     const auto goes = [&](const causal::Sibling& sibling) {
-      return sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, reap.witnesses) &&
+      return sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, witnesses) &&
              (!causal::is_retry_record(sibling) || reap.aged.contains(sibling.dot));
     };
     for (const causal::Sibling& sibling : object.siblings) {
       if (!goes(sibling)) continue;
       answer.dots.push_back(sibling.dot);
-      if (ring::is_item(key.kind)) of_items.advance(sibling.dot);
+      reaped.add_tombstone(key.kind, sibling.dot);
       reaped_ms_ = std::max(reaped_ms_, sibling.hlc >> 16);
       // The cache vouches for this write too, so it takes over from the record.
       if (causal::is_retry_record(sibling) && (sibling.flags & causal::write_replaced_flag) != 0)
@@ -120,7 +145,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     answer.reaped += gone;
     answer.rows_gone += says_nothing ? 1 : 0;
   }
-  reaped_items_.raise(reap.partition, of_items);
+  reaped_.raise(reap.partition, reaped);
   answer.more = slot.index->reaped_to() != slot.index->start();
   return answer;
 }

@@ -50,6 +50,8 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   slot.index.reset();
   const bool is_damaged = std::exchange(slot.damaged, false);
   ++slot.life;
+  slot.offers = {};
+  changes_.forget(recover.partition);
   slot.gained_ms = replaced_.now_ms();
   const causal::VersionVector before = slot.state.seen().base();
   causal::Seen shown;

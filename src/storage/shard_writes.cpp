@@ -82,15 +82,28 @@ bool replaces_all(const causal::Object& incoming, const causal::Object& stored, 
   return std::ranges::any_of(incoming.siblings, is_new) && std::ranges::all_of(stored.siblings, goes);
 }
 
-/// Returns the tombstones whose loss in a merge could hide a change from a watch, because the sender may have reaped
-/// them. A retry record that gives way to a new write is none of them.
-std::vector<causal::Dot> deletes_at_risk(const causal::Object& stored, const causal::Object& incoming) {
-  const bool brings_write =
-      std::ranges::any_of(incoming.siblings, [&](const auto& one) { return stored.find(one.dot) == nullptr; });
-  std::vector<causal::Dot> dots;
-  for (const causal::Sibling& sibling : stored.siblings)
-    if (sibling.tombstone && !(brings_write && causal::is_retry_record(sibling))) dots.push_back(sibling.dot);
-  return dots;
+/// Returns the bounds for the tombstones that a merge drops, in case the sender has reaped them rather than replaced
+/// them. `alone`: the sender's own bounds do not come with the row.
+ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, const causal::Object& incoming,
+                           const ReapedDots& known, bool alone) {
+  const auto is_new = [&](const causal::Sibling& one) { return stored.find(one.dot) == nullptr; };
+  const bool brings_write = std::ranges::any_of(incoming.siblings, is_new);
+  ReapedDots at_risk;
+  for (const causal::Sibling& old : stored.siblings) {
+    if (!old.tombstone || causal::is_retry_record(old) || !incoming.context.covers(old.dot) || incoming.find(old.dot))
+      continue;
+    // A site that lacks the tombstone also lacks a later write from here, whose row then tells it of the delete.
+    const auto follows = [&](const causal::Sibling& one) {
+      if (one.dot.actor == old.dot.actor) return one.dot > old.dot;
+      return is_new(one) && one.hlc >= old.hlc && !known.is_imported(one.dot.actor);
+    };
+    if (ring::is_item(kind)) at_risk.items.advance(old.dot);
+    if (!brings_write)
+      at_risk.add_tombstone(kind, old.dot);
+    else if (alone && ring::holds_plain_values(kind) && std::ranges::none_of(incoming.siblings, follows))
+      at_risk.for_sites.advance(old.dot);
+  }
+  return at_risk;
 }
 
 }  // namespace
@@ -205,6 +218,7 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
     return std::unexpected(fetched.error());
   const auto there = may_be_there(page.rows);
   if (!there) return std::unexpected(there.error());
+  if (page.reaped) reaped_.raise(page.partition, *page.reaped);
   std::optional<Error> passed_over;
   Done done;
   for (std::size_t i = 0; i < page.rows.size(); ++i) {
@@ -218,17 +232,22 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
   if (passed_over) return Result<Answer>(std::unexpected(*std::move(passed_over)));
   for (const Inventory& inventory : page.inventories)
     if (auto dropped = drop_replaced(page.partition, inventory); !dropped) return std::unexpected(dropped.error());
-  if (!page.seen) return done;
-  reaped_items_.raise(page.partition, page.reaped);
-  if (!slot(page.partition).state.seen().covers(page.seen->up_to(page.reaped))) ++slot(page.partition).missed_deletes;
-  if (!slot(page.partition).state.seen().covers(*page.seen)) {
-    if (page.transferred) slot(page.partition).gained_ms = replaced_.now_ms();
-    verification_.invalidate(page.partition);
-  }
-  slot(page.partition).unreceived.on_adopted(slot(page.partition).state.seen(), *page.seen);
-  slot(page.partition).state.join_seen(*page.seen);
-  touch(page.partition);
+  if (page.seen) adopt_pulled(page);
   return done;
+}
+
+void Shard::adopt_pulled(const MergePage& page) {
+  Slot& slot = this->slot(page.partition);
+  const causal::Seen& own = slot.state.seen();
+  const ReapedDots& reaped = reaped_.of(page.partition);
+  if (!own.covers(*page.seen, reaped.items)) ++slot.missed_deletes;
+  const bool misses_deletes = !own.covers(*page.seen, reaped.of_replicas());
+  if (misses_deletes) changes_.forget(page.partition);
+  if (!own.covers(*page.seen)) {
+    if (page.transferred) slot.gained_ms = replaced_.now_ms();
+    if (misses_deletes || !page.follows_link) verification_.invalidate(page.partition);
+  }
+  adopt(page.partition, *page.seen);
 }
 
 /// Which of these may be there already. Where they are in order, one pass over what lies between the first and the last
@@ -287,15 +306,12 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
   const bool confirms_deadlines = !unread_.contains(partition) && !has_unseen_touch(stored, object.context);
-  const auto deletes = ring::is_item(key.kind) ? deletes_at_risk(stored, object) : std::vector<causal::Dot>();
+  if (std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone))
+    reaped_.raise(partition,
+                  deletes_at_risk(key.kind, stored, object, reaped_.of(partition), incoming != Incoming::of_many));
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   const bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
-  for (const causal::Dot dot : deletes)
-    if (causal::VersionVector gone; outcome.filled.find(dot) == nullptr) {
-      gone.advance(dot);
-      reaped_items_.raise(partition, gone);
-    }
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
                      .confirms_deadlines = confirms_deadlines};

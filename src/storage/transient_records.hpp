@@ -12,8 +12,8 @@ inline constexpr std::string_view offloaded_receipts_prefix = "atomic_offloaded.
 inline constexpr const char* witnessed_votes_record = "atomic_witnessed";
 /// Followed by a partition's number (seen_snapshot.hpp).
 inline constexpr std::string_view seen_record_prefix = "storage.seen.";
-/// Likewise (reaped_items.hpp).
-inline constexpr std::string_view reaped_items_prefix = "storage.reaped_items.";
+/// Likewise (reaped_records.hpp).
+inline constexpr std::string_view reaped_dots_prefix = "storage.reaped_dots.";
 /// Followed by a page's place (spilled_retries.hpp).
 inline constexpr std::string_view spilled_retries_prefix = "storage.retries.";
 
@@ -22,7 +22,7 @@ inline constexpr std::string_view spilled_retries_prefix = "storage.retries.";
 inline bool is_transient_record(std::string_view name) {
   return name.starts_with(receipt_record_prefix) || name.starts_with(seen_record_prefix) ||
          name.starts_with(spilled_retries_prefix) || name.starts_with(offloaded_receipts_prefix) ||
-         name.starts_with(reaped_items_prefix) || name == witnessed_votes_record;
+         name.starts_with(reaped_dots_prefix) || name == witnessed_votes_record;
 }
 
 }  // namespace starling::storage

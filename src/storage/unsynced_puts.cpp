@@ -13,6 +13,7 @@ UnsyncedPuts unsynced_puts(std::span<const Command> commands, std::span<const Re
     // The tombstones of expired values take dots too, so a put after them is not its partition's first.
     if (const auto* remove = std::get_if<RemoveExpired>(&commands[i]))
       for (const Put& removal : remove->puts) has_issued.set(removal.partition.value);
+    if (const auto* absent = std::get_if<DeleteAbsent>(&commands[i])) has_issued.set(absent->keys.partition.value);
     const auto* put = std::get_if<Put>(&commands[i]);
     if (put == nullptr || !answers[i] || has_issued.test(put->partition.value)) continue;
     has_issued.set(put->partition.value);

@@ -130,10 +130,12 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
   merging_since_ = step.view.now;
   if (planted(Bug::seen_joined_before_rows)) step.store(storage::MergePage{share_.second, {}, *promised_});
   storage::MergePage page{share_.second, {}, at_end_ ? promised_ : std::nullopt, manner_.purpose == Purpose::transfer};
-  if (auto reaped = causal::decode_version_vector(reply.reaped))
-    page.reaped = *std::move(reaped);
-  else if (page.transferred || lists_held_)  // an older source may have reaped anything without this replica
-    page.reaped = promised_->maxima();
+  if (auto reaped = storage::decode_reaped_dots(reply.reaped)) {
+    page.reaped = Boxed(*std::move(reaped));
+    page.follows_link = !page.transferred && !lists_held_ && !step.view.ring.policy().sites.links.empty();
+  } else if (page.transferred || lists_held_) {  // an older source may have reaped anything without this replica
+    page.reaped = Boxed(storage::ReapedDots::all_of(*promised_));
+  }
   page.rows.reserve(reply.rows.size());
   for (auto& row : reply.rows) {
     auto key = ring::Key::from_bytes(std::move(row.key));

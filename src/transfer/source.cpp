@@ -85,7 +85,7 @@ void Source::answer(NodeId from, const wire::PullRequest& pull, storage::ScanUns
                         .complete_to = std::move(page.complete_to.bytes),
                         .held = pull.lists_held ? causal::encode(page.held) : Bytes(),
                         .busy = !step.view.quiet(),
-                        .reaped = causal::encode(page.reaped)};
+                        .reaped = page.reaped ? storage::encode(*page.reaped) : Bytes()};
   if (pull.lists_held && pull.stale_before) reply.old_keys = std::move(page.old_keys);
   reply.rows.reserve(page.rows.size());
   std::uint64_t bytes = 0;

@@ -1,0 +1,234 @@
+#include "storage/change_search.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "causal/codec.hpp"
+#include "storage/row.hpp"
+
+namespace starling::storage {
+namespace {
+
+constexpr std::size_t changed_rows_max = 4096;
+constexpr std::size_t walked_summaries_max = 250'000;
+/// Stands for the rows of other kinds, which an engine passes without telling.
+constexpr std::size_t summaries_per_walk = walked_summaries_max / 16;
+/// A row that a link has brought is left out for so long. By then the other site's `since` has its dot.
+constexpr std::uint64_t echo_ms = 10'000;
+/// A set with more gaps is sent only if the reader needs it.
+constexpr std::size_t repeated_gaps_max = 128;
+
+template <class Page>
+Result<Result<Page>> page_up_to(Result<Result<ring::Key>> complete_to, Page page) {
+  if (!complete_to) return std::unexpected(std::move(complete_to.error()));
+  if (!*complete_to) return Result<Page>(std::unexpected(std::move(complete_to->error())));
+  page.complete_to = **std::move(complete_to);
+  return page;
+}
+
+bool remains(const ring::Key& key, const RemainingKeys& keys) { return keys.after.bytes.empty() || keys.after < key; }
+
+/// Leaves the lowest `count` different keys, in order. Returns the last of them if there were more.
+ring::Key keep_lowest(std::vector<const ring::Key*>& keys, std::size_t count) {
+  const auto key_at = [](const ring::Key* key) -> const ring::Key& { return *key; };
+  std::ranges::sort(keys, {}, key_at);
+  keys.erase(std::ranges::unique(keys, {}, key_at).begin(), keys.end());
+  if (keys.size() <= count) return {};
+  keys.resize(count);
+  return *keys.back();
+}
+
+causal::Seen seen_to_send(const ChangeSearch::Partition& partition, bool resyncs) {
+  causal::Seen sent;
+  for (const auto& [actor, dots] : partition.seen.actors()) {
+    const causal::DotSet* theirs = partition.since.find(actor);
+    const bool is_needed =
+        partition.keys.after.bytes.empty() && (resyncs || theirs == nullptr || !theirs->covers(dots));
+    if (is_needed || dots.gaps().count <= repeated_gaps_max)
+      sent.join(actor, dots);
+    else
+      sent.join(actor, {dots.base(), {}});
+  }
+  return sent;
+}
+
+causal::Seen imported_dots(const ChangeSearch::Partition& partition) {
+  causal::Seen imported;
+  for (const auto& [actor, dots] : partition.seen.actors())
+    if (partition.reaped.is_imported(actor)) imported.join(actor, dots);
+  return imported;
+}
+
+/// Extrapolates from a page's share of the tokens.
+std::uint64_t bytes_after(const RemainingKeys& keys, const ring::Key& complete_to, std::size_t page_bytes) {
+  constexpr double pages_max = 1e6;
+  if (complete_to.bytes.empty()) return 0;
+  const Token start = keys.after.bytes.empty() ? keys.first : keys.after.token;
+  const double passed = static_cast<double>(complete_to.token.value - start.value) + 1;
+  const double pages = static_cast<double>(keys.last.value - complete_to.token.value) / passed;
+  return static_cast<std::uint64_t>(std::min(pages, pages_max) * static_cast<double>(page_bytes));
+}
+
+bool selects(const FindChanged& command, const ring::Key& key) {
+  if (command.registers_only && !ring::is_register(key.kind)) return false;
+  return std::binary_search(command.buckets.begin(), command.buckets.end(), key.bucket()) == command.only_listed;
+}
+
+}  // namespace
+
+RowPage plain_rows_of(const RemainingKeys& keys, std::size_t rows_max) {
+  return {.first = keys.first,
+          .last = keys.last,
+          .after = keys.after,
+          .rows_max = rows_max,
+          .skips = [](ring::KeyKind kind) { return !ring::holds_plain_values(kind); }};
+}
+
+bool ChangeSearch::has_walked_enough() const {
+  return summaries_walked_ >= walked_summaries_max || rows_walked_ >= RowPage::visits_max;
+}
+
+Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const Partition& partition, bool resync) {
+  const causal::VersionVector reaped = partition.reaped.of_links();
+  ChangedRows page{.partition = partition.keys.partition};
+  std::vector<const ring::Key*> keys;
+  bool relays_rows = false;
+  const auto note = [&](causal::Dot dot, const ChangeCache::Write& write) {
+    if (!ring::holds_plain_values(write.key.kind) || !remains(write.key, partition.keys)) return;
+    if (write.origin && now_ms_ < write.at_ms + echo_ms &&
+        std::ranges::count(command.assumed_sites, write.origin) > 0) {
+      page.assumed.add(dot);
+      return;
+    }
+    keys.push_back(&write.key);
+    resync |= write.deletes && reaped.covers(dot);
+    relays_rows |= static_cast<bool>(write.origin);
+  };
+  const bool is_cached = cache_.visit(page.partition, partition.seen, partition.since, std::cref(note));
+  if (!is_cached) resync |= !partition.since.covers(partition.seen, reaped);
+  if (resync) {
+    page.assumed = {};
+    page.held.emplace();
+  }
+  const bool walks = resync || !is_cached;
+  // An old or relayed write can take the place of a tombstone that is reaped here, and that the sink's readers lack.
+  if (walks || relays_rows) page.reaped = reaped;
+
+  causal::Seen known = partition.since;
+  known.join(page.assumed);
+  page.seen = seen_to_send(partition, resync);
+  if (partition.keys.after.bytes.empty()) page.relayed = imported_dots(partition).without(known);
+
+  const std::size_t bytes_before = bytes_;
+  auto complete_to = walks ? walk_rows(partition, command.bytes_max, page)
+                           : read_keys(std::move(keys), known, command.bytes_max, page);
+  if (complete_to && *complete_to) page.bytes_left = bytes_after(partition.keys, **complete_to, bytes_ - bytes_before);
+  return page_up_to(std::move(complete_to), std::move(page));
+}
+
+Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> keys, const causal::Seen& known,
+                                                  std::size_t bytes_max, ChangedRows& page) {
+  constexpr std::size_t fetched_together = 64;
+  ring::Key complete_to = keep_lowest(keys, changed_rows_max);
+  Bytes buffer;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const auto row = engine_.view(*keys[i], buffer);
+    if (is_deferred(row)) {
+      std::vector<Token> next;
+      for (std::size_t j = i + 1; j < std::min(keys.size(), i + fetched_together); ++j) next.push_back(keys[j]->token);
+      (void)engine_.prefetch(next);
+    }
+    if (!row) return std::unexpected(row.error());
+    if (!*row) continue;
+    const auto verdict = take_row(*keys[i], **row, known, bytes_max, page);
+    if (!verdict) return Result<ring::Key>(std::unexpected(verdict.error()));
+    if (*verdict == RowPage::Verdict::no_room) return page.rows.back().key;
+  }
+  return complete_to;
+}
+
+Result<Result<ring::Key>> ChangeSearch::walk_rows(const Partition& partition, std::size_t bytes_max,
+                                                  ChangedRows& page) {
+  RowPage rows = plain_rows_of(partition.keys, changed_rows_max);
+  rows.needs = [&](Token, const RowSummary& row) {
+    ++summaries_walked_;
+    const auto dot = row.only_dot();
+    if (!dot || !partition.since.contains(*dot)) return true;
+    if (page.held) page.held->add(*dot);
+    return false;
+  };
+  return rows.read_rows(engine_, [&](const ring::Key& key, BytesView row) -> Result<RowPage::Verdict> {
+    ++rows_walked_;
+    if (page.held) {
+      const auto object = decode_row(key.token, key.bytes, row);
+      if (!object) return std::unexpected(object.error());
+      for (const causal::Sibling& sibling : object->siblings) page.held->add(sibling.dot);
+    }
+    return take_row(key, row, partition.since, bytes_max, page);
+  });
+}
+
+Result<RowPage::Verdict> ChangeSearch::take_row(const ring::Key& key, BytesView row, const causal::Seen& known,
+                                                std::size_t bytes_max, ChangedRows& page) {
+  const auto object = open_row(key.token, key.bytes, row);
+  if (!object) return std::unexpected(object.error());
+  const auto is_new = causal::holds_unseen(*object, known);
+  if (!is_new) return std::unexpected(is_new.error());
+  if (!*is_new) return RowPage::Verdict::passed_over;
+  bytes_ += key.bytes.size() + object->size();
+  if (bytes_ > bytes_max && !page.rows.empty()) return RowPage::Verdict::no_room;
+  page.rows.push_back({key, Bytes(*object)});
+  return RowPage::Verdict::taken;
+}
+
+Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const Partition& partition,
+                                               std::size_t names_max) {
+  ChangedKeys found;
+  if (names_max == 0) return found;
+  std::vector<const ring::Key*> keys;
+  const auto note = [&](causal::Dot, const ChangeCache::Write& write) {
+    if (remains(write.key, partition.keys) && selects(command, write.key)) keys.push_back(&write.key);
+  };
+  if (cache_.visit(partition.keys.partition, partition.seen, partition.since, std::cref(note))) {
+    found.complete_to = keep_lowest(keys, names_max);
+    for (const ring::Key* key : keys) found.keys.push_back(*key);
+    return found;
+  }
+
+  found.lacks_deletes = !partition.since.covers(partition.seen, partition.reaped.of_feed(command.registers_only));
+  RowPage rows = plain_rows_of(partition.keys, names_max);
+  rows.names_only = true;
+  if (command.registers_only)
+    rows.skips = [](ring::KeyKind kind) { return !ring::is_register(kind); };
+  else
+    rows.skips = [](ring::KeyKind kind) { return !ring::is_register(kind) && !ring::holds_plain_values(kind); };
+  rows.needs = [&](Token, const RowSummary& row) {
+    ++summaries_walked_;
+    return !row.single || !partition.since.contains(*row.only_dot());
+  };
+  summaries_walked_ += summaries_per_walk;
+  auto complete_to = rows.read(engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t) {
+    ++rows_walked_;
+    if (!selects(command, key) || !causal::holds_unseen(object, partition.since)) return RowPage::Verdict::passed_over;
+    found.keys.push_back(key);
+    return RowPage::Verdict::taken;
+  });
+  return page_up_to(std::move(complete_to), std::move(found));
+}
+
+Result<Result<ListHeldAnswer>> ChangeSearch::list_held(const RemainingKeys& keys) {
+  ListHeldAnswer answer;
+  RowPage rows = plain_rows_of(keys, changed_rows_max);
+  rows.names_only = true;
+  rows.needs = [&](Token, const RowSummary& row) {
+    if (row.single) answer.held.add(*row.only_dot());
+    return !row.single;
+  };
+  auto complete_to = rows.read(engine_, [&](const ring::Key&, const causal::Object& object, std::size_t) {
+    for (const causal::Sibling& sibling : object.siblings) answer.held.add(sibling.dot);
+    return RowPage::Verdict::passed_over;
+  });
+  return page_up_to(std::move(complete_to), std::move(answer));
+}
+
+}  // namespace starling::storage

@@ -1,0 +1,82 @@
+#include "storage/reaped_dots.hpp"
+
+#include <array>
+#include <utility>
+
+#include "base/byte_stream.hpp"
+#include "causal/codec.hpp"
+
+namespace starling::storage {
+namespace {
+
+/// In the order of their encoding.
+constexpr std::array reaped_bounds{&ReapedDots::items,    &ReapedDots::plain,     &ReapedDots::registers,
+                                   &ReapedDots::internal, &ReapedDots::for_sites, &ReapedDots::imported};
+
+causal::VersionVector higher_of(causal::VersionVector one, const causal::VersionVector& other) {
+  one.join(other);
+  return one;
+}
+
+}  // namespace
+
+ReapedDots ReapedDots::all_of(const causal::Seen& seen) {
+  const causal::VersionVector all = seen.maxima();
+  return {.items = all, .plain = all, .registers = all, .internal = all};
+}
+
+ReapedDots ReapedDots::importing(const causal::Seen& dots) {
+  ReapedDots entries;
+  for (const causal::Seen::Entry& entry : dots.actors()) entries.imported.advance({entry.first, 1});
+  return entries;
+}
+
+void ReapedDots::add_tombstone(ring::KeyKind kind, causal::Dot dot) {
+  if (ring::is_item(kind)) items.advance(dot);
+  if (ring::holds_plain_values(kind))
+    plain.advance(dot);
+  else if (ring::is_register(kind))
+    registers.advance(dot);
+  else
+    internal.advance(dot);
+}
+
+bool ReapedDots::join(const ReapedDots& other) {
+  bool has_risen = false;
+  for (const auto bound : reaped_bounds) {
+    has_risen |= !(this->*bound).covers(other.*bound);
+    (this->*bound).join(other.*bound);
+  }
+  return has_risen;
+}
+
+causal::VersionVector ReapedDots::of_links() const { return higher_of(plain, for_sites); }
+
+causal::VersionVector ReapedDots::of_feed(bool registers_only) const {
+  return registers_only ? registers : higher_of(registers, plain);
+}
+
+causal::VersionVector ReapedDots::of_replicas() const { return higher_of(of_links(), higher_of(registers, internal)); }
+
+Bytes encode(const ReapedDots& reaped) {
+  Bytes bytes;
+  for (const auto bound : reaped_bounds) {
+    const Bytes encoded = causal::encode(reaped.*bound);
+    bytes += encode_varint(encoded.size()) + encoded;
+  }
+  return bytes;
+}
+
+Result<ReapedDots> decode_reaped_dots(BytesView bytes) {
+  ByteReader in(bytes);
+  ReapedDots reaped;
+  for (const auto bound : reaped_bounds) {
+    auto decoded = causal::decode_version_vector(in.sized_bytes());
+    if (!decoded) return std::unexpected(std::move(decoded.error()));
+    reaped.*bound = *std::move(decoded);
+  }
+  if (!in.finished()) return fail(ErrorCode::malformed, "the reaped dots are followed by other bytes");
+  return reaped;
+}
+
+}  // namespace starling::storage

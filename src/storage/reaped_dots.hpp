@@ -1,0 +1,44 @@
+#pragma once
+
+#include "base/bytes.hpp"
+#include "base/error.hpp"
+#include "causal/seen.hpp"
+#include "format/reserved_bucket.hpp"
+
+namespace starling::storage {
+
+/// Says which dots of a partition's `seen` may stand for writes that its rows do not show. A reader that has all dots
+/// up to these bounds learns of every other change from the rows. The bounds travel with `seen` to other replicas, and
+/// never fall: one that is too high makes a reader start again, and one that is too low hides a delete.
+struct ReapedDots {
+  causal::VersionVector items{};      ///< tombstones of plain and atomic items, for watches
+  causal::VersionVector plain{};      ///< tombstones of plain keys and items
+  causal::VersionVector registers{};  ///< tombstones of atomic keys and items
+  causal::VersionVector internal{};   ///< all other tombstones
+  /// Plain deletes that only another site can miss. Here they have left a row, or had no value to remove.
+  causal::VersionVector for_sites{};
+  causal::VersionVector imported{};  ///< has an entry for each actor of which an offer has brought dots
+
+  /// Returns the bounds for a `seen` of which any tombstone may have been reaped.
+  static ReapedDots all_of(const causal::Seen& seen);
+  /// Returns the entries for dots that are adopted from another site (causal::Offer::relayed).
+  static ReapedDots importing(const causal::Seen& dots);
+  bool is_imported(ActorId actor) const { return imported[actor] != 0; }
+
+  void add_tombstone(ring::KeyKind kind, causal::Dot dot);
+  /// Returns whether a bound has risen.
+  bool join(const ReapedDots& other);
+  /// Returns the bound of the deletes that a link cannot read.
+  causal::VersionVector of_links() const;
+  /// Returns the same for the change feed.
+  causal::VersionVector of_feed(bool registers_only) const;
+  /// Returns the bound of all deletes.
+  causal::VersionVector of_replicas() const;
+
+  friend bool operator==(const ReapedDots&, const ReapedDots&) = default;
+};
+
+Bytes encode(const ReapedDots& reaped);
+Result<ReapedDots> decode_reaped_dots(BytesView bytes);
+
+}  // namespace starling::storage

@@ -1,0 +1,135 @@
+// The commands with which a link writes to a shard (docs/internals/repair.md#dots-of-other-sites).
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "base/planted.hpp"
+#include "causal/codec.hpp"
+#include "storage/change_search.hpp"
+#include "storage/shard.hpp"
+
+namespace starling::storage {
+namespace {
+
+/// Bounds of one DeleteAbsent, because requests wait for it.
+constexpr std::size_t absent_rows_max = 512;
+constexpr std::size_t absent_bytes_max = 1024 * 1024;
+
+Result<causal::Object> decode_linked_row(const UnseenRow& row, const causal::VersionVector& base) {
+  if (!ring::holds_plain_values(row.key.kind))
+    return fail(ErrorCode::malformed, "a link has brought a row that is neither a plain key nor an item");
+  auto object = causal::decode_stored_object(row.object);
+  if (object) object->context.join(base);
+  return object;
+}
+
+}  // namespace
+
+Shard::Outcome<Answer> Shard::execute(const MergeLinked& linked) {
+  std::vector<Token> tokens;
+  for (const MergeLinked::Partition& page : linked.partitions)
+    for (const UnseenRow& row : page.rows) tokens.push_back(row.key.token);
+  if (auto fetched = prefetch(tokens); !fetched) return std::unexpected(std::move(fetched.error()));
+
+  MergeLinkedAnswer answer;
+  for (const MergeLinked::Partition& page : linked.partitions) {
+    if (auto may = may_be_used(page.partition); !may) {
+      answer.partitions.push_back({.error = std::move(may.error())});
+      continue;
+    }
+    origin_ = linked.source;
+    auto merged = merge_linked_rows(page, answer.items);
+    origin_ = {};
+    if (!merged) return std::unexpected(std::move(merged.error()));
+    answer.partitions.push_back(*merged ? take_offer(page) : MergeLinkedAnswer::Partition{merged->error(), true});
+  }
+  return answer;
+}
+
+Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items) {
+  Result<> all;
+  for (const UnseenRow& row : page.rows) {
+    auto object = decode_linked_row(row, page.base);
+    if (!object) return Result<>(std::unexpected(std::move(object.error())));
+    auto merged = merge(page.partition, row.key, *std::move(object), Incoming::of_many);
+    if (!merged) return std::unexpected(std::move(merged.error()));
+    if (!*merged)
+      all = std::unexpected(std::move(merged->error()));
+    else if ((*merged)->changed && ring::is_item(row.key.kind))
+      changed_items.push_back(row.key.bytes);
+  }
+  return Outcome<void>(std::in_place, std::move(all));
+}
+
+MergeLinkedAnswer::Partition Shard::take_offer(const MergeLinked::Partition& page) {
+  Slot& slot = this->slot(page.partition);
+  const std::optional<causal::Offer>& offer = page.offer;
+  if (offer && causal::is_outdated(*offer, slot.state.seen())) {
+    // If the other replicas adopt the offer, a value will leave this one without a tombstone.
+    reaped_.raise(page.partition, {.items = offer->reaped, .plain = offer->reaped});
+    return {Error{ErrorCode::not_ready, "a replica has received writes that the comparison with the other site missed"},
+            true};
+  }
+  if (offer) {
+    reaped_.raise(page.partition, {.for_sites = offer->reaped});
+    slot.offers.add(*offer);
+  }
+  if (!page.unclaimed.empty()) slot.offers.waive(page.unclaimed);
+  adopt_met_offers(page.partition);
+  return {.is_behind = !slot.offers.empty(),
+          .lacking = offer ? offer->relayed.without(slot.state.seen()) : causal::Seen()};
+}
+
+/// The partition stays verified: it has applied every delete among these dots, or a comparison's tombstone for it.
+void Shard::adopt_met_offers(PartitionId partition) {
+  Slot& slot = this->slot(partition);
+  while (const auto offer = slot.offers.take_met(slot.state.seen())) {
+    ensure(!slot.going, "a partition that is being dropped adopts nothing");
+    reaped_.raise(partition, ReapedDots::importing(offer->seen.without(slot.state.seen())));
+    if (offer->compared) changes_.forget(partition);
+    if (planted(Bug::offer_unverifies)) verification_.invalidate(partition);
+    adopt(partition, offer->seen);
+  }
+}
+
+/// Without a tombstone, the other replicas would take the value for a lost row, and restore it.
+Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
+  const PartitionId partition = remove.keys.partition;
+  if (auto may = may_be_read(partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
+  const causal::Seen& seen = slot(partition).state.seen();
+  std::vector<Put> puts;
+  std::size_t bytes = 0;
+  RowPage page = plain_rows_of(remove.keys, absent_rows_max);
+  page.needs = [&](Token, const RowSummary& row) { return !row.single || remove.absent.contains(*row.only_dot()); };
+  auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+    const auto is_absent = [&](const causal::Sibling& one) {
+      return !one.tombstone && remove.absent.contains(one.dot);
+    };
+    if (std::erase_if(object.siblings, is_absent) == 0) return RowPage::Verdict::passed_over;
+    bytes += row_bytes;
+    if (bytes > absent_bytes_max && !puts.empty()) return RowPage::Verdict::no_room;
+    puts.push_back({.partition = partition,
+                    .key = key,
+                    .sibling = {.tombstone = true, .hlc = remove.hlc},
+                    .base = causal::encode(causal::fill(std::move(object), seen))});
+    return RowPage::Verdict::taken;
+  });
+  stop_deferring();
+  if (!complete_to) return std::unexpected(std::move(complete_to.error()));
+  slot(partition).damaged |= !*complete_to;
+  if (!*complete_to) return Result<Answer>(std::unexpected(std::move(complete_to->error())));
+
+  DeleteAbsentAnswer answer{.complete_to = **std::move(complete_to)};
+  if (remove.keys.after.bytes.empty()) answer.required = seen;
+  for (Put& put : puts) {
+    auto outcome = execute(put);
+    if (!outcome || !*outcome) return outcome;
+    auto& written = std::get<PutAnswer>(**outcome);
+    answer.required.add(written.dot);
+    if (!written.item.empty()) answer.items.push_back(std::move(written.item));
+    answer.rows.push_back({std::move(put.key), std::move(written.object)});
+  }
+  return answer;
+}
+
+}  // namespace starling::storage

@@ -1,0 +1,223 @@
+#include <doctest/doctest.h>
+
+#include "contract/linked_shards.hpp"
+#include "storage/records.hpp"
+
+namespace starling::test {
+namespace {
+
+constexpr ClusterId source_site{1};
+
+struct LinkedShards {
+  LinkedStore source{storage::Durability::full, 1};
+  LinkedStore sink{storage::Durability::full, 2};
+  LinkedStore other{storage::Durability::full, 3};
+};
+
+storage::PutAnswer replace_value(LinkedStore& store, BytesView name, Bytes value) {
+  return store.put(name, std::move(value), store.get(name).context).value();
+}
+
+void remove_and_reap(LinkedStore& store, BytesView name) {
+  remove(store, name);
+  build(store);
+  REQUIRE(reap(store, {}).reaped == 1);
+}
+
+storage::ChangedKeys changed_keys(LinkedStore& store, causal::Seen since, storage::FindChanged find = {}) {
+  find.partitions = {{.keys = keys_after(), .since = std::move(since), .names_max = 100}};
+  return ask<storage::FindChangedAnswer>(store, std::move(find)).partitions.at(0).value();
+}
+
+FOR_EACH_DISK("a link brings the rows and the replaced dots, and the sink stays verified") {
+  auto [source, sink, other] = LinkedShards();
+  for (const char* value : {"by a walk", "from the cache"}) {
+    for (const char* name : {"a", "b", "c", "a"}) replace_value(source, name, value);
+    LinkPass pass{.since = survey(sink).seen, .bytes_max = 1};
+    while (!pass.is_read()) merge_linked(sink, pass.read(source));
+    CHECK_FALSE(pass.held);
+    CHECK_FALSE(merge_linked(sink, pass.last_page()).is_behind);
+    sink.crash();
+    for (const char* name : {"a", "b", "c"}) CHECK(sink.get(name) == source.get(name));
+    CHECK(survey(sink).seen == survey(source).seen);
+    pull_within_site(other, sink);
+    CHECK(survey(sink).unverified + survey(other).unverified == 0);
+  }
+}
+
+FOR_EACH_DISK("an offer waits for a missing row, whichever way that comes") {
+  auto [source, sink, other] = LinkedShards();
+  replace_value(source, "a", "1");
+  const auto put = replace_value(source, "a", "2");
+  CHECK(merge_linked(other, pull_link(sink, source).last_page()).is_behind);
+  CHECK(survey(other).seen.empty());
+  deliver(other, "a", put);
+  CHECK(survey(other).seen == survey(source).seen);
+}
+
+FOR_EACH_DISK("a row that a link has brought does not go back, but on to a third site") {
+  auto [source, sink, other] = LinkedShards();
+  pull_link(source, sink);
+  replace_value(source, "a", "1");
+  pull_link(sink, source, source_site);
+  const auto own = replace_value(sink, "b", "2");
+  LinkPass back{.since = {}, .assumed_sites = {source_site}};
+  CHECK(back.read(sink).rows.size() == 1);
+  CHECK(back.offer.required == survey(sink).seen);
+  CHECK(back.offer.required.contains(own.dot));
+  CHECK(LinkPass().read(sink).rows.size() == 2);
+}
+
+FOR_EACH_DISK("a replica does not adopt the dot of its own site's chunk from another site") {
+  auto [source, sink, other] = LinkedShards();
+  storage::Put put = source.put_command("chunk", "bytes");
+  put.key = ring::Key::from_bytes(ring::join_names(ring::reserved_bucket, "c1")).value();
+  const auto chunk = ask<storage::PutAnswer>(source, put);
+  pull_link(sink, source);
+  CHECK(rows_of(sink) == 0);
+  sink.crash();
+
+  LinkPass back;
+  back.read(sink);
+  CHECK(merge_linked(other, back.last_page()).lacking.contains(chunk.dot));
+  CHECK(merge_linked(source, back.last_page()).lacking.empty());
+  pull_within_site(other, source);
+  CHECK(rows_of(other) == 1);
+}
+
+FOR_EACH_DISK("a reaped delete crosses by a resync, which spares the values that the source has not seen") {
+  auto [source, sink, other] = LinkedShards();
+  for (const char* name : {"deleted", "kept"}) replace_value(source, name, "old");
+  pull_link(sink, source);
+  pull_link(other, sink);
+  const auto sibling = sink.put("deleted", "concurrent").value();
+  const causal::Seen position = survey(sink).seen;
+  remove_and_reap(source, "deleted");
+  SUBCASE("with the cache") {}
+  SUBCASE("after a crash") { source.crash(); }
+
+  CHECK(pull_link(sink, source).held);
+  CHECK(causal::live_dots(sink.get("deleted")) == std::vector{sibling.dot});
+  CHECK(sink.get("kept").live());
+  CHECK(survey(sink).unverified == 0);
+  CHECK_FALSE(pull_link(sink, source).held);
+  CHECK_FALSE(changed_keys(sink, position).lacks_deletes);
+  CHECK(pull_link(other, sink).held);
+  CHECK(ask<storage::ListHeldAnswer>(other, storage::ListHeld{keys_after()}).held.contains(sibling.dot));
+}
+
+FOR_EACH_DISK("a value that arrives behind the comparison voids the offer") {
+  auto [source, sink, other] = LinkedShards();
+  const auto put = replace_value(source, "a", "1");
+  remove_and_reap(source, "a");
+  LinkPass pass;
+  pass.read(source);
+  pass.compare(sink);
+  deliver(sink, "a", put);
+  CHECK(merge_linked(sink, pass.last_page()).error);
+  CHECK(pull_link(sink, source).held);
+  CHECK_FALSE(sink.get("a").live());
+}
+
+FOR_EACH_DISK("a tombstone that a merge drops counts as reaped, and one that a put replaces does not") {
+  auto [source, sink, other] = LinkedShards();
+  deliver(other, "a", replace_value(source, "a", "1"));
+  deliver(other, "a", remove(source, "a"));
+  deliver(other, "a", replace_value(source, "a", "2"));
+  CHECK_FALSE(pull_link(sink, other).held);
+
+  deliver(other, "a", remove(source, "a"));
+  build(source);
+  reap(source, {});
+  deliver(other, "a", {.object = causal::encode(source.get("a"))});
+  CHECK(pull_link(sink, other).held);
+  CHECK_FALSE(sink.get("a").live());
+}
+
+FOR_EACH_DISK("a tombstone waits until each consumer has all dots up to it") {
+  LinkedStore store;
+  const causal::Dot value = replace_value(store, "a", "1").dot;
+  storage::Reap command{.partition = here, .consumers = {causal::Seen()}};
+  command.consumers[0].add(remove(store, "a").dot);
+  build(store);
+  CHECK(ask<storage::ReapAnswer>(store, command).reaped == 0);
+  command.consumers[0].add(value);
+  CHECK(ask<storage::ReapAnswer>(store, command).reaped == 1);
+}
+
+FOR_EACH_DISK("the data of an older release needs a resync, once") {
+  auto [source, sink, other] = LinkedShards();
+  replace_value(source, "a", "1");
+  storage::Engine& engine = source.disk().engine();
+  REQUIRE((engine.begin() && engine.save_record(storage::reaped_record, {}) && engine.commit()));
+  source.crash();
+  CHECK(pull_link(sink, source).held);
+  replace_value(source, "a", "2");
+  source.crash();
+  CHECK_FALSE(pull_link(sink, source).held);
+}
+
+FOR_EACH_DISK("a reader that is ahead of an actor retires it") {
+  LinkedStore store;
+  const causal::Dot dot = replace_value(store, "a", "1").dot;
+  LinkPass pass;
+  pass.since.add({dot.actor, dot.n + 1});
+  pass.read(store);
+  CHECK(replace_value(store, "a", "2").dot.actor != dot.actor);
+}
+
+FOR_EACH_DISK("the feed names a reaped delete while the cache has it, and otherwise says that it cannot") {
+  LinkedStore store;
+  replace_value(store, "a", "1");
+  const storage::ChangedKeys first = changed_keys(store, {});
+  CHECK(first.keys == std::vector{named("a")});
+  CHECK(changed_keys(store, {}, {.only_listed = true, .buckets = {"another"}}).keys.empty());
+  CHECK(changed_keys(store, {}, {.registers_only = true}).keys.empty());
+  remove_and_reap(store, "a");
+  CHECK(changed_keys(store, first.seen).keys == first.keys);
+  CHECK_FALSE(changed_keys(store, first.seen).lacks_deletes);
+  store.crash();
+  CHECK(changed_keys(store, first.seen).lacks_deletes);
+  CHECK_FALSE(changed_keys(store, first.seen, {.registers_only = true}).lacks_deletes);
+}
+
+TEST_CASE("the cache of changes vouches only for what it has not evicted") {
+  storage::ChangeCache cache(1000);
+  causal::Seen seen;
+  cache.follow(here, seen, 1);
+  for (std::uint64_t n = 1; n <= 20; ++n) {
+    seen.add({ActorId{1}, n});
+    cache.record(here, named("a"), {.siblings = {{.dot = {ActorId{1}, n}}}}, {}, 1);
+  }
+  causal::Seen since;
+  int visits = 0;
+  const auto count = [&](causal::Dot, const storage::ChangeCache::Write&) { ++visits; };
+  CHECK_FALSE(cache.visit(here, seen, since, count));
+  since.join(ActorId{1}, {17, {}});
+  CHECK(cache.visit(here, seen, since, count));
+  CHECK(visits == 3);
+  cache.record(here, named("a"), {}, {}, 2 * storage::ChangeCache::life_ms);
+  CHECK(cache.empty());
+}
+
+TEST_CASE("a long chain of offers is adopted as far as its rows have come") {
+  const auto up_to = [](std::uint64_t n) {
+    causal::Seen dots;
+    dots.join(ActorId{1}, {n, {}});
+    return dots;
+  };
+  causal::WaitingOffers offers;
+  for (std::uint64_t n = 2; n <= 100; n += 2) offers.add({.required = up_to(n - 1), .seen = up_to(n)});
+  causal::Seen own;
+  for (std::uint64_t n = 1; n < 100; n += 2) {
+    own.add({ActorId{1}, n});
+    while (const auto offer = offers.take_met(own)) own.join(offer->seen);
+    CHECK(up_to(n + 1).covers(own));
+    if (n < causal::WaitingOffers::separate_max) CHECK(own == up_to(n + 1));
+  }
+  CHECK(own == up_to(100));
+  CHECK(offers.empty());
+}
+
+}  // namespace
+}  // namespace starling::test
