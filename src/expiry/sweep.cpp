@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "causal/visibility.hpp"
+#include "expiry/delivery_bound.hpp"
 #include "port/rest.hpp"
 
 namespace starling::expiry {
@@ -20,6 +22,12 @@ constexpr Duration replica_delay = 10s;
 /// A node whose batches are so large may have a backlog. Other replicas would only compete for it, and so help rarely.
 constexpr std::size_t busy_batch_keys = batch_keys / 8;
 constexpr Duration help_period_max = 1min;
+/// A search waits this long for the links. After that it finds the atomic keys, and counts the plain ones as garbage.
+constexpr std::uint64_t link_wait_ms = 10'000;
+
+bool waits_for_link(const storage::ExpiredRow& row, const port::View& view) {
+  return causal::next_expiry(row.object) > delivery_bound(view, row.key);
+}
 
 bool reaches_majority_of(const ring::Key& key, const port::View& view) {
   const auto list = view.ring.preference_list(view.ring.partition_of(key.token));
@@ -36,8 +44,10 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
     const auto place = std::ranges::find(list, self);
     if (place == list.end() || view.ring.last_token(partition) < from) continue;
     const auto rank = static_cast<std::uint64_t>(std::count_if(list.begin(), place, reachable));
-    if ((rank > 0) == of_others)
-      partitions.push_back({partition, view.time.ago(coordinator::expiry_grace_ms + rank * (replica_delay / 1ms))});
+    if ((rank > 0) != of_others) continue;
+    const std::uint64_t due = view.time.ago(coordinator::expiry_grace_ms + rank * (replica_delay / 1ms));
+    const std::uint64_t overdue = due - std::min(due, link_wait_ms);
+    partitions.push_back({partition, std::clamp(delivery_bound(view, partition), overdue, due)});
   }
   return partitions;
 }
@@ -47,7 +57,7 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
 void Sweep::remove_singly(const ring::Key& key, const port::View& view, port::Outbox& out) {
   if (!reaches_majority_of(key, view)) return;
   if (ring::is_register(key.kind)) return atomic_.sweep(key, view, out);
-  coordinator_.remove_expired(key, view, out);
+  coordinator_.remove_expired(key, delivery_bound(view, key), view, out);
 }
 
 bool Sweep::removes_singly() const { return coordinator_.removals().in_flight > 0 || atomic_.sweeps() > 0; }
@@ -121,7 +131,9 @@ void Sweep::on_stored(port::Ticket ticket, Result<storage::Answer>& answer, cons
   pass_->position = std::move(found.resume_after);
   early_repair_.on_searched(found, view, out);
   run(view, out, [&](port::Step& step) {
-    std::erase_if(found.rows, [&](const auto& row) { return !reaches_majority_of(row.key, step.view); });
+    std::erase_if(found.rows, [&](const auto& row) {
+      return !reaches_majority_of(row.key, view) || waits_for_link(row, view);
+    });
     batch_.begin(std::move(found.rows), step);
     // A backlog must shrink even under load, so only a search that leads to nothing is followed by a pause.
     next_search_ = batch_.idle() && pass_->position ? view.now + port::rest_after(view.now - search_began_) : view.now;

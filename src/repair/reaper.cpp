@@ -7,6 +7,7 @@
 #include "base/hash.hpp"
 #include "base/planted.hpp"
 #include "causal/codec.hpp"
+#include "port/site_progress.hpp"
 
 namespace starling::repair {
 
@@ -21,6 +22,17 @@ std::uint64_t knowledge(const storage::PartitionSurvey& survey, const std::vecto
   Bytes known = causal::encode(survey.seen) + causal::encode(aged);
   for (const auto& witness : witnesses) known += causal::encode(witness);
   return hash64(known) + survey.tombstones;
+}
+
+std::vector<causal::Seen> confirmations_of(PartitionId partition, const View& view) {
+  if (view.sites == nullptr || planted(Bug::reaped_before_confirmed)) return {};
+  return view.sites->witnesses(view.ring, partition);
+}
+
+bool has_suspended_site(const ring::Ring& ring) {
+  return std::ranges::any_of(ring.policy().sites.consumers, [](const ring::Consumer& consumer) {
+    return consumer.is_site() && (consumer.suspended || consumer.paused);
+  });
 }
 
 bool is_cluster_whole(const View& view) {
@@ -58,8 +70,9 @@ void Reaper::consider(const storage::PartitionSurvey& survey, const PeerViews& v
   }
   tombstones_[survey.partition] = survey.tombstones;
   const causal::Seen& aged = age(survey, step);
-  const auto witnesses = views.witnesses(step.view.ring, step.self, survey.partition);
+  auto witnesses = views.witnesses(step.view.ring, step.self, survey.partition);
   if (!witnesses) return;
+  for (causal::Seen& dots : confirmations_of(survey.partition, step.view)) witnesses->push_back(std::move(dots));
   const std::uint64_t known = knowledge(survey, *witnesses, aged);
   const auto vain = in_vain_.find(survey.partition);
   if (vain == in_vain_.end() || vain->second != known) queue_[survey.partition].known = known;
@@ -77,8 +90,10 @@ void Reaper::go_on(const PeerViews& views, Step& step) {
     ensure(!step.view.ring.moving(partition), "no tombstone is reaped while a pending replica may lack it");
     ensure(views.silent(step.view.ring, step.self, partition).empty(),
            "reaping needs the watermark of every replica that is not excluded");
-    const bool excludes = witnesses->size() + 1 < step.view.ring.preference_list(partition).size();
-    const auto ticket = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged, excludes});
+    const bool excludes =
+        witnesses->size() + 1 < step.view.ring.preference_list(partition).size() || has_suspended_site(step.view.ring);
+    const auto ticket = step.store(storage::Reap{partition, *std::move(witnesses), ageing_[partition].aged, excludes,
+                                                 confirmations_of(partition, step.view)});
     under_way_.emplace(ticket.number, partition);
   }
 }

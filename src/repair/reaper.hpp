@@ -12,7 +12,8 @@ namespace starling::repair {
 
 /// Lets deletes vanish by proof: a tombstone goes when every other replica of its partition is known
 /// to have received it, or is excluded (admin/exclusion/exclusions.hpp). Storage removes those that all of
-/// the watermarks cover; this decides when it is worth asking.
+/// the watermarks cover; this decides when it is worth asking. A linked site or a named reader of the change feed is
+/// one more witness, unless it is suspended.
 ///
 /// A retry record (causal/retry_record.hpp) must also outlast the attempts on members that are no replicas: a frozen
 /// coordinator, a fallback node or a former owner. It stays until all members have been reachable, and the ring
