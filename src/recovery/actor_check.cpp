@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/planted.hpp"
 #include "ring/stand_ins.hpp"
 
 namespace starling::recovery {
@@ -63,7 +64,12 @@ void ActorCheck::on_stored(port::Ticket ticket, const Result<storage::Answer>& a
   if (stage_ != Stage::listing) return;
   stage_ = Stage::asking;
   ++question_.value;
-  if (const auto* actors = std::get_if<storage::ListActorsAnswer>(&*answer)) divide(actors->claims, ring);
+  is_linked_ = ring.policy().sites.has_other_site();
+  claimed_.clear();
+  if (const auto* actors = std::get_if<storage::ListActorsAnswer>(&*answer)) {
+    divide(actors->claims, ring);
+    for (const storage::ActorClaim& claim : actors->claims) claimed_.insert(claim.partition);
+  }
   divide(retired_, ring);
   for (const NodeId neighbour : ring.neighbours_of(self_)) {
     unheard_.insert(neighbour);
@@ -114,6 +120,7 @@ void ActorCheck::on_reply(NodeId from, const wire::ActorCheckReply& reply, const
     doubted_.insert(claim.partition);
     rolled_back_ = true;
   }
+  is_vouched_for_ |= reply.vouches;
   waiting_.erase(neighbour);
   if (waiting_.empty()) conclude(out);
 }
@@ -133,17 +140,20 @@ void ActorCheck::conclude(port::Outbox& out) {
     for (const auto& claim : check.claims) doubted_.insert(claim.partition);
   }
   waiting_.clear();
-  if (doubted_.empty()) {
-    stage_ = Stage::done;
-    return;
+  if (!doubted_.empty())
+    out.notice(port::NoticeKind::actor_doubted, ahead > 0 ? port::Severity::warning : port::Severity::info, {},
+               fmt::format("{} partitions will issue their next write under a new actor: for {} another replica knows "
+                           "more than this data directory, for {} not every replica answered in time{}{}",
+                           doubted_.size(), ahead, doubted_.size() - ahead, silent.empty() ? "" : ": silent were ",
+                           fmt::join(silent, ", ")));
+  if (is_linked_ && (unclean_stop_ || !is_vouched_for_) && !claimed_.empty() && !planted(Bug::actors_kept_unvouched)) {
+    doubted_.merge(claimed_);
+    out.notice(port::NoticeKind::actor_doubted, port::Severity::info, {},
+               "every partition will issue its next write under a new actor: after a crash or a stop of the whole "
+               "cluster, a linked site may know more than this data directory");
   }
-  out.notice(port::NoticeKind::actor_doubted, ahead > 0 ? port::Severity::warning : port::Severity::info, {},
-             fmt::format("{} partitions will issue their next write under a new actor: for {} another replica knows "
-                         "more than this data directory, for {} not every replica answered in time{}{}",
-                         doubted_.size(), ahead, doubted_.size() - ahead, silent.empty() ? "" : ": silent were ",
-                         fmt::join(silent, ", ")));
-  stage_ = Stage::doubting;
-  store(out);
+  stage_ = doubted_.empty() ? Stage::done : Stage::doubting;
+  if (stage_ == Stage::doubting) store(out);
 }
 
 void ActorCheck::arm(Instant at, port::Outbox& out) {
@@ -151,8 +161,16 @@ void ActorCheck::arm(Instant at, port::Outbox& out) {
   out.arm(timer_, at);
 }
 
+void announce_serving(NodeId peer, const ring::Ring& ring, port::Outbox& out) {
+  if (ring.policy().sites.has_other_site()) out.send(peer, wire::ActorCheck{.serving = true});
+}
+
 void ActorWitness::on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out,
                               std::optional<wire::ActorCheck::Claim> acknowledged) {
+  if (check.serving) {
+    if (ring.find(from) != nullptr) have_served_.insert(from);
+    return;
+  }
   const auto refuse = [&](Error error) {
     out.send(from, wire::ActorCheckReply{.request = check.request, .error = std::move(error), .ahead = {}});
   };
@@ -175,6 +193,7 @@ void ActorWitness::on_stored(port::Ticket ticket, const Result<storage::Answer>&
   const auto asked = std::ranges::find_if(asked_, [&](const auto& each) { return each.second.looking_up == ticket; });
   if (asked == asked_.end()) return;
   wire::ActorCheckReply reply{.request = asked->second.request, .acknowledged = asked->second.acknowledged};
+  reply.vouches = have_served_.contains(asked->first);
   if (!answer)
     reply.error = answer.error();
   else if (const auto* checked = std::get_if<storage::CheckActorsAnswer>(&*answer))

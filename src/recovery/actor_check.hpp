@@ -21,11 +21,20 @@ namespace starling::recovery {
 ///
 /// A node that only stored other nodes' writes has no such dots. So each neighbour also names the last write that this
 /// node has acknowledged to it; a directory that lacks that write was rolled back.
+///
+/// A linked site may have read dots that no peer knows: the last ones before a crash, or any if the whole cluster was
+/// rolled back. So a node of a linked cluster keeps its actors only after a clean stop, and only if a peer *vouches*
+/// for it, which has been running since the node last served.
 class ActorCheck {
  public:
   /// `retired`: actors that issue no more. The others are asked about them too, since that shows a rollback.
-  ActorCheck(NodeId self, Duration patience, port::Tickets& tickets, std::vector<storage::ActorClaim> retired = {})
-      : self_(self), patience_(patience), tickets_(tickets), retired_(std::move(retired)) {}
+  ActorCheck(NodeId self, Duration patience, port::Tickets& tickets, std::vector<storage::ActorClaim> retired = {},
+             bool unclean_stop = false)
+      : self_(self),
+        patience_(patience),
+        tickets_(tickets),
+        retired_(std::move(retired)),
+        unclean_stop_(unclean_stop) {}
 
   void start(Instant now, port::Outbox& out);
   /// Others may hold our partitions now, and who held them may be gone: they are asked instead, within the same time.
@@ -60,6 +69,10 @@ class ActorCheck {
   Duration patience_;
   port::Tickets& tickets_;
   std::vector<storage::ActorClaim> retired_;
+  bool unclean_stop_;
+  bool is_linked_{};
+  bool is_vouched_for_{};
+  std::set<PartitionId> claimed_;  ///< the partitions that have an actor
   Stage stage_{Stage::idle};
   Waiting waiting_;
   wire::RequestId question_;  ///< the last one; answers to earlier ones may be about less
@@ -71,6 +84,9 @@ class ActorCheck {
   port::Ticket timer_;
   Instant deadline_;
 };
+
+/// Tells a peer that this node is serving, so that the peer can vouch for its next start. Only linked clusters do so.
+void announce_serving(NodeId peer, const ring::Ring& ring, port::Outbox& out);
 
 /// The other side: looks up for a neighbour that has just started whether we know its actors better.
 class ActorWitness {
@@ -91,6 +107,7 @@ class ActorWitness {
 
   port::Tickets& tickets_;
   std::map<NodeId, Question> asked_;  ///< the last question of each
+  std::set<NodeId> have_served_;      ///< while this process was running
 };
 
 }  // namespace starling::recovery

@@ -1,2 +1,1 @@
-recovery_sources = files('actor_check.cpp')
-recovery_planted = files('boot_id_check.cpp', 'recovering.cpp')
+recovery_planted = files('actor_check.cpp', 'boot_id_check.cpp', 'recovering.cpp')

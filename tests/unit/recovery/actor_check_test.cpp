@@ -17,7 +17,8 @@ const Result<storage::Answer> stored = storage::Answer{storage::Done{}};
 
 /// A node that has just started and holds actors in partitions 0 and 1.
 struct Starting {
-  explicit Starting(ring::Ring given = three_nodes()) : ring(std::move(given)) {
+  explicit Starting(ring::Ring given = three_nodes(), bool unclean_stop = false)
+      : ring(std::move(given)), check(self, 3s, tickets, {}, unclean_stop) {
     check.start(now, out);
     list_actors();
   }
@@ -74,7 +75,7 @@ struct Starting {
 
   ring::Ring ring;
   port::Tickets tickets{port::Room::node};
-  ActorCheck check{self, 3s, tickets};
+  ActorCheck check;
   port::Outbox out;
   Instant now;
 };
@@ -87,6 +88,32 @@ TEST_CASE_FIXTURE(Starting, "actors that every other replica confirms are kept")
   reply(third, {});
   CHECK(check.done());
   CHECK(doubted().empty());
+}
+
+TEST_CASE("a node of a linked cluster keeps its actors only after a clean stop for which a peer vouches") {
+  ring::Policy policy;
+  policy.sites.consumers.push_back({"west", ClusterId{7}});
+  for (const bool unclean_stop : {false, true}) {
+    for (const bool vouches : {false, true}) {
+      Starting node(ring::with_policy(three_nodes(), policy), unclean_stop);
+      node.check.on_reply(second, {.request = node.last_question(), .vouches = vouches}, node.ring, node.out);
+      node.reply(third, {});
+      CHECK(node.doubted().size() == (vouches && !unclean_stop ? 0 : 2));
+    }
+  }
+}
+
+TEST_CASE("a witness vouches only for a node that has served in its time") {
+  port::Tickets tickets{port::Room::node};
+  ActorWitness witness(tickets);
+  port::Outbox out;
+  witness.on_message(second, {.serving = true}, three_nodes(), out);
+  for (const NodeId asker : {second, third}) {
+    witness.on_message(asker, {.request = {1}}, three_nodes(), out);
+    witness.on_stored(std::get<port::Store>(out.effects().back()).ticket, storage::CheckActorsAnswer{}, out);
+    const auto& sent = std::get<port::SendMessage>(out.effects().back());
+    CHECK(std::get<wire::ActorCheckReply>(sent.message).vouches == (asker == second));
+  }
 }
 
 TEST_CASE_FIXTURE(Starting, "an actor that somebody knows better is durably in doubt before the node is ready") {
