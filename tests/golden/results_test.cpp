@@ -208,6 +208,13 @@ void record_listings(Recorder& record) {
   record("item.watch/bare", ScanReply{{}, "at"}, as<api::ItemChanges>, {"GET /v1/collections/watch?collection=c"});
   record("item.watch/full", ScanReply{{{.key = "k", .context = "c", .deleted = true}}, "at", 0, true},
          as<api::ItemChanges>, {"GET /v1/collections/watch?collection=c&bucket=b"});
+  record("feed.read/bare", port::FeedReply{{{ring::Key::make("", "k").value(), true}}, "at"}, as<api::FeedBatch>,
+         {"POST /v2/feed"});
+  const std::vector<port::KeyState> changes{
+      {ring::Key::make_item("b", "c", "k").value(), false, item.values, "c", item.ttls_ms},
+      {.key = ring::Key::make_atomic("b", "k").value(), .values = {"v"}, .ttls_ms = {9}, .version = 7},
+      {.key = ring::Key::make_atomic("b", "s").value(), .values = {"v"}, .version = 8, .type = ValueType::set}};
+  record("feed.read/full", port::FeedReply{changes, "at", true}, as<api::FeedBatch>, {"POST /v2/feed"});
   record("item.count/bare", ScanReply{{}, {}, 3}, as<client::RangePart, results::ItemCount>,
          {"GET /v1/collections/count?collection=c"});
   record("item.delete_range/full", ScanReply{{}, "next", 3}, as<client::RangePart, results::ItemsDeleted>,
@@ -311,7 +318,11 @@ void record_status(Recorder& record) {
       .garbage = {{"hints", 10, 1, "member", "text"}, {"expired"}},
       .collections = {{"b", "\xff", 11, 12, "half a disk"}, {"b", "", 13, 14}},
       .load = port::ClusterLoad{{15, 16, 17}, 18us, 19us},
-      .events = {{20, 21, "event"}}};
+      .events = {{20, 21, "event"}},
+      .links =
+          {{"west", {}, cluster_id, {"west:1"}, "user", port::LinkStatus::State::down, false, 22, 23, 24, 25, "why"},
+           {"search", port::LinkStatus::Direction::feed}},
+      .homes = {{"\xff", "west", true}, {std::nullopt, "here"}}};
   record("cluster.status/bare", port::StatusReply{.upgrade_pending = true}, as<api::Status>);
   record("cluster.status/idle", port::StatusReply{.load = port::ClusterLoad()}, as<api::Status>);
   record("cluster.status/full", status, as<api::Status>);
@@ -367,6 +378,13 @@ void record_administration(Recorder& record) {
   record("cluster.reconcile/full", port::ReconcileReply{blocked, "why", false, false, true}, as<api::ReconcileReport>);
   record("cluster.can_stop/bare", port::CanStopReply{}, as<api::StopVerdict>);
   record("cluster.can_stop/full", port::CanStopReply{"why", {"warning"}}, as<api::StopVerdict>);
+  record("link.call/bare", port::SiteReply{"payload"});
+  record("link.add/full", port::LinkAddReply{cluster_id, "east", true, {"warning"}}, as<api::LinkAdded>);
+  record("link.wait/full", port::LinkWaitReply{{{"west", true, 1, 2, "why"}}, "\xff"}, as<api::LinkProgress>);
+  const port::LinkVerifyReply::Difference key{ring::join_atomic_names("b", "k")},
+      item{ring::collection_prefix("b", "c") + "k", port::LinkVerifyReply::Difference::Kind::unequal};
+  record("link.verify/full", port::LinkVerifyReply{"west", 4, 1, 2, {key, item}}, as<api::LinkComparison>);
+  record("link.promote/full", port::PromoteReply{true, true, {"warning"}}, as<api::Promoted>);
   record("repair.now/bare", port::RepairNowReply{3}, as<std::uint32_t, results::RepairBegun>);
   record("cluster.reclaim/bare", gateway::Done{3}, as<std::uint64_t, results::Reclaimed>);
   record("bucket.set/bare", port::PolicyReply{}, as<api::PolicyReport>);

@@ -84,6 +84,7 @@ class OpenApi(secured.SecuredTest):
             self.large_values(first, root)
             self.commits_that_fail(first, root)
         self.reused_idempotency_keys(first)
+        self.feed(first)
         self.what_only_tells(first)
         self.changes(first)
         self.refusals(first)
@@ -192,6 +193,16 @@ class OpenApi(secured.SecuredTest):
         position = self.json(node, 200, "GET", f"{root}/collections/watch?collection=c")["position"]
         self.tries(node, 200, "DELETE", f"{root}/items?collection=c")
         self.tries(node, 200, "GET", f"{root}/collections/watch?collection=c&position={position}")
+
+    def feed(self, node):
+        for value in (b"one", b"sibling"):
+            node.call("kv.put", "k", value, {"bucket": "fed"})
+        self.tries(node, 200, "POST", "/v2/feed?preview=9", {})
+        batch = {"position": "", "more": True}
+        while batch["more"]:
+            batch = self.json(node, 200, "POST", "/v2/feed?bucket=fed", {"position": batch["position"]})
+        self.tries(node, 200, "POST", "/v1/bucket/set", {"name": "fed", "conflicts": "latest"})
+        self.tries(node, 410, "POST", "/v2/feed?bucket=fed", {"position": batch["position"]})
 
     def atomic_items(self, node, root):
         bucket = f"jobs-{root[1:]}"

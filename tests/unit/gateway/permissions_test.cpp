@@ -26,7 +26,7 @@ std::map<std::string, Names> expected_callers() {
       {"item.get item.query item.count item.watch item.scan item.collections",
        "reader writer read_all write_all backup"},
       {"item.put item.delete item.touch item.mput item.delete_range", "writer write_all"},
-      {"kv.scan_all atomic.scan_all item.scan_all", "read_all write_all backup"},
+      {"kv.scan_all atomic.scan_all item.scan_all feed.read", "read_all write_all backup"},
       {"kv.put kv.delete kv.mput kv.mdelete kv.touch atomic.put atomic.delete atomic.add", "writer write_all"},
       {"kv.upload_begin kv.upload_write kv.upload_find kv.upload_commit kv.upload_abort", "writer write_all"},
       {"bucket.audit", "writer write_all"},

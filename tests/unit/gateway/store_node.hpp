@@ -56,6 +56,7 @@ struct StoreNode {
  private:
   static port::ScanReply canned(const port::ScanRequest&) { return {{{"k", {"v"}, "c"}}, ""}; }
   static port::ScanReply canned(const port::ItemWatchRequest&) { return {{}, "position"}; }
+  static port::FeedReply canned(const port::FeedRequest&) { return {{}, "position"}; }
   static port::StatusReply canned(const port::StatusRequest&) { return {.ready = true}; }
   static port::MembersReply canned(const port::MembersRequest&) { return {}; }
   static port::RingReply canned(const port::RingRequest&) { return {}; }
