@@ -50,7 +50,7 @@ request_protocols_sound = static_library('request_protocols_sound',
   flow_sources, atomic_sources, coordinator_sources, replica_sources,
   build_by_default: false, dependencies: [port, fmt])
 cluster_protocols_sound = static_library('cluster_protocols_sound',
-  membership_sources, topology_sources, handoff_sources, transfer_sources, repair_sources, recovery_sources,
+  membership_sources, topology_sources, handoff_sources, transfer_sources, repair_sources,
   build_by_default: false, dependencies: [port, fmt])
 protocols_planted = [flow_planted, membership_planted, topology_planted, coordinator_planted, atomic_planted, replica_planted,
   handoff_planted, transfer_planted, repair_planted, recovery_planted]
@@ -63,10 +63,12 @@ protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, re
 subdir('expiry')
 subdir('health')
 subdir('admin')
+subdir('feed')
+subdir('sites')
 subdir('node')
 subdir('gateway')
 subdir('backup/core')
 subdir('sim')
-subdir('runtime')
 subdir('client')
+subdir('runtime')
 subdir('backup')

@@ -29,6 +29,8 @@ std::uint64_t work_of_one(const T& message) {
     return message_overhead + message.key.size() + message.operation.value.size();
   } else if constexpr (std::same_as<T, wire::AtomicOutcome>) {
     return message_overhead + message.result.value.size();
+  } else if constexpr (port::OneOf<T, wire::FeedRequest, wire::FeedReply>) {
+    return message_overhead + message.payload.size();
   } else {
     // These count so that their sender learns the round trip.
     return port::OneOf<T, wire::ReadRequest, wire::AtomicPrepare, wire::ScanRequest, wire::PullRequest,
@@ -50,6 +52,9 @@ std::uint64_t work_of(const storage::Command& command) {
   std::uint64_t work = 0;
   if (const auto* page = std::get_if<storage::MergePage>(&command))
     for (const storage::ScannedRow& row : page->rows) work += write_overhead + bytes_of(row.object);
+  if (const auto* linked = std::get_if<storage::MergeLinked>(&command))
+    for (const storage::MergeLinked::Partition& page : linked->partitions)
+      for (const storage::UnseenRow& row : page.rows) work += write_overhead + row.object.size();
   return work;
 }
 
@@ -62,6 +67,8 @@ bool is_background(const wire::Message& message) {
   if (const auto* merge = std::get_if<wire::MergeRequest>(&message))
     return port::asker_of(merge->request) == handoff || port::asker_of(merge->request) == repair;
   if (const auto* row = std::get_if<wire::ReadReply>(&message)) return port::asker_of(row->request) == repair;
+  if (const auto* request = std::get_if<wire::FeedRequest>(&message)) return request->background;
+  if (const auto* reply = std::get_if<wire::FeedReply>(&message)) return reply->background;
   const auto* page = std::get_if<wire::PullReply>(&message);
   return page != nullptr && !page->rows.empty();
 }
@@ -69,7 +76,8 @@ bool is_background(const wire::Message& message) {
 void refuse_in_place_of(NodeId to, const wire::Message& message, const Error& error, port::Outbox& out) {
   std::visit(
       [&]<class T>(const T& one) {
-        if constexpr (port::OneOf<T, wire::ReadReply, wire::ScanReply, wire::PullReply, wire::AtomicOutcome>)
+        if constexpr (port::OneOf<T, wire::ReadReply, wire::ScanReply, wire::PullReply, wire::AtomicOutcome,
+                                  wire::FeedReply>)
           out.send(to, wire::Message(T{.request = one.request, .error = error}));
       },
       message);

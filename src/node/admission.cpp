@@ -33,7 +33,10 @@ void add_wait(T& request, Duration waited, Duration default_timeout) {
 /// Read repair and hints, or a page of a transfer.
 bool is_background(const wire::Message& message) {
   const auto* merge = std::get_if<wire::MergeRequest>(&message);
-  return merge != nullptr ? merge->background : flow::is_background(message);
+  if (merge != nullptr) return merge->background;
+  // The rows of a link wait in feed::Runner::admit(), where the puller's own do too.
+  return flow::is_background(message) && !std::holds_alternative<wire::FeedRequest>(message) &&
+         !std::holds_alternative<wire::FeedReply>(message);
 }
 
 bool is_replication(const wire::Message& message) {

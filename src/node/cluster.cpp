@@ -45,7 +45,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       transfer(config.transfer, boot.node, Random(boot.nonce)),
       repair(config.repair, boot, transfer, rooms.random.fork()),
       coordinator(coordinator_config(config), boot.node, record.secret, rooms.random.fork()),
-      actor_check(boot.node, config.actor_patience, tickets, boot.retired),
+      actor_check(boot.node, config.actor_patience, tickets, boot.retired, boot.unclean_stop),
       actor_witness(tickets),
       events(roster, reaches.event_log(), rooms.wall, started),
       fenced(rooms.memory.fenced) {
@@ -90,11 +90,28 @@ void Cluster::on_config_changed(Instant now, port::Outbox& out) {
   repair.keep_to_periods(view(now), out);
 }
 
+void Cluster::on_stop(Instant now, port::Outbox& out) {
+  ready = false;
+  atomic.on_stop(view(now), out);
+  coordinator.on_stop(out);
+  expiry.on_stop();
+  run(now, out, [&] {
+    feed.server().on_stop();
+    change_feed.on_stop();
+    sites.on_stop();
+  });
+}
+
+void Cluster::run(Instant now, port::Outbox& out, const std::function<void()>& work) {
+  feed.runner().run(view(now), out, work);
+}
+
 void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
   clock.on_connected(node);
   voters.on_connected(node, out);
   reaches.on_connected(node, view(now), out);
   actor_check.on_connected(node, out);
+  if (ready) recovery::announce_serving(node, ring(), out);
   handoff.on_connected(node, view(now), out);
   transfer.on_connected(node, view(now), out);
   repair.on_connected(node, view(now), out);
@@ -111,6 +128,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
   reaches.on_peer_lost(node);
   coordinator.on_peer_lost(node, view(now), out);
   atomic.on_peer_lost(node, view(now), out);
+  run(now, out, [&] { feed.runner().on_peer_lost(node); });
 }
 
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
@@ -158,10 +176,26 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   policy_age.poll(view(now), out);
   last_backup.poll(view(now), out);
   atomic.poll(view(now), out);
+  poll_sites(now, out);
   flow.poll(view(now), out);
   slow_disks.tick(view(now), membership, tickets, out);
   save_addresses(out);
   schedule_poll(now, out);
+}
+
+void Cluster::poll_sites(Instant now, port::Outbox& out) {
+  run(now, out, [&] {
+    feed.runner().poll();
+    if (ready) sites.poll();
+  });
+  for (const NodeId peer : feed.replica().take_peers_ahead()) repair.on_hint_refused(peer, view(now), out);
+  reaches.set_links(sites.reports(view(now)));
+  suspensions.poll(config.link_suspend_after, view(now), out);
+}
+
+void Cluster::announce_serving(port::Outbox& out) const {
+  if (!ready || !ring().policy().sites.has_other_site()) return;
+  for (const NodeId peer : ring().neighbours_of(boot.node)) recovery::announce_serving(peer, ring(), out);
 }
 
 void Cluster::save_addresses(port::Outbox& out) {
@@ -213,6 +247,7 @@ void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
   if (const auto damaged = repair.take_damaged(); !damaged.empty()) {
     recovering.recover(damaged, ring(), tickets, out);
     atomic.on_rows_lost();
+    feed.replica().on_rows_lost();
     transfer.start_over(damaged, view(now), out);
     repair.start_over(damaged, view(now), out);
   }
@@ -231,6 +266,7 @@ void Cluster::handle_lost_peers(Instant now, port::Outbox& out) {
   for (const NodeId node : membership.take_lost()) {
     coordinator.on_peer_lost(node, view(now), out);
     atomic.on_peer_lost(node, view(now), out);
+    run(now, out, [&] { feed.runner().on_peer_lost(node); });
   }
 }
 

@@ -7,6 +7,7 @@
 #include "admin/change/change_requests.hpp"
 #include "admin/change/ring_changes.hpp"
 #include "admin/exclusion/exclusions.hpp"
+#include "admin/exclusion/suspensions.hpp"
 #include "admin/policy/policy_age.hpp"
 #include "admin/policy/policy_requests.hpp"
 #include "admin/policy/token_uses.hpp"
@@ -14,6 +15,8 @@
 #include "coordinator/coordinator.hpp"
 #include "expiry/cluster_clock.hpp"
 #include "expiry/sweep.hpp"
+#include "feed/changes/service.hpp"
+#include "feed/feed.hpp"
 #include "flow/control.hpp"
 #include "handoff/handoff.hpp"
 #include "health/judge/quorum_watch.hpp"
@@ -31,6 +34,7 @@
 #include "recovery/recovering.hpp"
 #include "repair/repair.hpp"
 #include "replica/replica.hpp"
+#include "sites/sites.hpp"
 #include "topology/cluster_record.hpp"
 #include "topology/conductor.hpp"
 #include "topology/epoch_watch.hpp"
@@ -65,13 +69,16 @@ struct Cluster {
             votes.admitted(),
             votes.incarnation() != 0,
             &flow,
-            &exclusion_replica.gained()};
+            &exclusion_replica.gained(),
+            &feed.progress()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
     served_at = now;
     return view(now);
   }
+  /// Runs `work`, which may call the modules that are built on feed::Runner.
+  void run(Instant now, port::Outbox& out, const std::function<void()>& work);
   /// Returns whether this node has left the ring or was removed.
   bool stranger() const { return !roster.is_member(); }
 
@@ -79,6 +86,8 @@ struct Cluster {
   void enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out);
   /// Applies reloaded rates, periods, quorums and timeouts.
   void on_config_changed(Instant now, port::Outbox& out);
+  /// Ends the requests that wait for changes, and all work of links.
+  void on_stop(Instant now, port::Outbox& out);
   void on_connected(NodeId node, Instant now, port::Outbox& out);
   void on_peer_lost(NodeId node, Instant now, port::Outbox& out);
   void on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out);
@@ -89,6 +98,8 @@ struct Cluster {
   void after_step(Instant now, port::Outbox& out);
   /// Stops requests from waiting for members that are down.
   void handle_lost_peers(Instant now, port::Outbox& out);
+  /// Lets the neighbours of a linked node vouch for its next start (recovery/actor_check.hpp).
+  void announce_serving(port::Outbox& out) const;
   /// Saves the members' addresses for the next start, if they have changed.
   void save_addresses(port::Outbox& out);
   /// Schedules anti-entropy where hints were refused.
@@ -138,6 +149,10 @@ struct Cluster {
   const health::Roster roster{boot.node, book, membership, reaches, voters, joiners, sightings};
   health::EventWatch events;
 
+  feed::Feed feed{{boot.node, boot.nonce}, recovering.partitions(), reaches};
+  feed::changes::Service change_feed{feed, record.secret};
+  sites::Sites sites{feed, boot.nonce};
+
   admin::TokenUses token_uses{boot, tickets};
   admin::PolicyAge policy_age{roster, votes, actor_check, clock, config.users_stale_after, started};
   admin::PolicyRequests policy_requests{roster, votes, epochs, secrets};
@@ -145,13 +160,16 @@ struct Cluster {
   admin::ChangeRequests change_requests{roster, changes, votes, new_lineage, reaches, policy_age};
   admin::ExclusionReplica exclusion_replica{boot.node, tickets, recovering, repair, atomic};
   admin::Exclusions exclusions{roster, votes, actor_check, exclusion_replica, early_repair};
+  admin::Suspensions suspensions{roster, reaches, votes, exclusions, early_repair};
 
   Instant served_at;  ///< time of the last data request
   port::PeerRead peer_read;
+  bool ready{};   ///< its actors are confirmed, and it is not stopping
   bool fenced{};  ///< this node was removed by force
 
  private:
   void poll_members(Instant now, port::Outbox& out);
+  void poll_sites(Instant now, port::Outbox& out);
   void schedule_poll(Instant now, port::Outbox& out);
   void handle_rollback(Instant now, port::Outbox& out);
   void handle_data_loss(Instant now, port::Outbox& out);

@@ -56,6 +56,7 @@ struct Config {
   /// The peer addresses of the other nodes of this one's `node.count`. They are founding members with it.
   std::vector<Address> siblings{};
   bool surplus{};  ///< beyond `node.count`: it exits once it is no member and has handed over its data
+  Duration link_suspend_after = 3h;  ///< the lag from which garbage no longer waits for a link or consumer
 };
 
 }  // namespace starling::node

@@ -22,6 +22,15 @@ bool is_step_of_request(const T& message) {
                        wire::FlowAck>;
 }
 
+/// Returns whether the answer's command may have written rows.
+bool is_write(const storage::Answer& answer) {
+  return std::holds_alternative<storage::PutAnswer>(answer) || std::holds_alternative<storage::MergeAnswer>(answer) ||
+         std::holds_alternative<storage::Done>(answer) ||
+         std::holds_alternative<storage::RemoveExpiredAnswer>(answer) ||
+         std::holds_alternative<storage::MergeLinkedAnswer>(answer) ||
+         std::holds_alternative<storage::DeleteAbsentAnswer>(answer);
+}
+
 /// Calls `visit` with the key of each item that a command has written.
 void for_each_written_item(const storage::Answer& answer, const auto& visit) {
   const auto visit_one = [&](const auto& write) {
@@ -29,7 +38,12 @@ void for_each_written_item(const storage::Answer& answer, const auto& visit) {
   };
   visit_one(std::get_if<storage::PutAnswer>(&answer));
   visit_one(std::get_if<storage::MergeAnswer>(&answer));
-  if (const auto* done = std::get_if<storage::Done>(&answer)) std::ranges::for_each(done->items, visit);
+  const auto visit_all = [&](const auto* page) {
+    if (page != nullptr) std::ranges::for_each(page->items, visit);
+  };
+  visit_all(std::get_if<storage::Done>(&answer));
+  visit_all(std::get_if<storage::MergeLinkedAnswer>(&answer));
+  visit_all(std::get_if<storage::DeleteAbsentAnswer>(&answer));
   if (const auto* removed = std::get_if<storage::RemoveExpiredAnswer>(&answer)) {
     std::ranges::for_each(removed->puts, visit_one);
     std::ranges::for_each(removed->merges, visit_one);
@@ -103,6 +117,11 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
       if (auto held = rooms.chunk_pace.on_timer(event.ticket))
         return std::visit([this](auto& due) { admit(std::move(due)); }, *held);
       return rooms.on_node_timer(event.ticket, now, out);
+    case port::Room::feed:
+      if (!rooms.cluster) return;
+      if (auto asked = rooms.cluster->feed.runner().take_request(event.ticket, rooms.wall))
+        return (*this)(*std::move(asked));
+      return rooms.cluster->run(now, out, [&] { rooms.cluster->feed.runner().on_timer(event.ticket); });
     default:
       if (rooms.cluster) on_timer(*rooms.cluster, event.ticket);
   }
@@ -129,11 +148,7 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
   if (rooms.cluster) rooms.cluster->flow.on_stored(event, now);
-  if (rooms.cluster && event.answer)
-    for_each_written_item(*event.answer, [&](BytesView item) {
-      rooms.cluster->replica.on_item_written(item, out);
-      rooms.cluster->coordinator.on_item_written(item, now, out);
-    });
+  if (rooms.cluster && event.answer && is_write(*event.answer)) signal_write(*rooms.cluster, event.ticket, *event.answer);
   if (event.ticket.room == port::Room::node)
     rooms.on_node_stored(event.ticket, event.answer, now, out);
   else if (event.ticket.room == port::Room::topology && event.ticket != topology::RingBook::save_ticket)
@@ -145,6 +160,17 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   rooms.halt("storage failed, and the outcome of the last writes is unknown until a restart: " + failed->message +
                  ". Check the disk, then start the node again",
              out);
+}
+
+void EventDispatch::signal_write(Cluster& cluster, port::Ticket ticket, const storage::Answer& answer) const {
+  for_each_written_item(answer, [&](BytesView item) {
+    cluster.replica.on_item_written(item, out);
+    cluster.coordinator.on_item_written(item, now, out);
+  });
+  using enum port::Room;
+  const bool may_be_register = ticket.room != coordinator && ticket.room != replica && ticket.room != feed;
+  if (cluster.feed.writes().count(may_be_register))
+    cluster.run(now, out, [&] { cluster.feed.writes().wake(may_be_register); });
 }
 
 void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const {
@@ -165,6 +191,8 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     case port::Room::handoff: return cluster.handoff.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_storage(ticket, std::move(answer), cluster.view(now), out);
+    case port::Room::feed:
+      return cluster.run(now, out, [&] { cluster.feed.runner().on_stored(ticket, std::move(answer)); });
     case port::Room::change:
       if (topology::ChangeTickets::owner_of(ticket) == topology::ChangeTickets::Owner::requests)
         return cluster.change_requests.on_stored(ticket, answer, cluster.view(now), out);
@@ -202,5 +230,10 @@ void EventDispatch::operator()(port::SeedsResolved&& event) {
 }
 
 void EventDispatch::operator()(port::StopAsked&&) { rooms.stop(now, out); }
+
+void EventDispatch::operator()(port::SiteAnswer&& event) {
+  if (auto& cluster = rooms.cluster)
+    cluster->run(now, out, [&] { cluster->feed.runner().on_answer(std::move(event)); });
+}
 
 }  // namespace starling::node

@@ -22,6 +22,7 @@ struct EventDispatch {
   void operator()(port::PeerDisconnected&& event);
   void operator()(port::SeedsResolved&& event);
   void operator()(port::StopAsked&& event);
+  void operator()(port::SiteAnswer&& event);
 
  private:
   template <class Event>
@@ -32,6 +33,8 @@ struct EventDispatch {
   void begin(port::MessageArrived&& event) const;
   void begin(port::ClientAsked&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;
+  /// Wakes the watches and long polls that wait for the write.
+  void signal_write(Cluster& cluster, port::Ticket ticket, const storage::Answer& answer) const;
   void on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const;
 };
 

@@ -37,6 +37,7 @@ Result<ring::Ring> forked_ring(const ring::Ring& ring, std::string_view name) {
   rename(parts.present, name);
   rename(parts.next, name);
   if (parts.policy.secret) parts.policy.secret = mac_of(*parts.policy.secret, name);
+  parts.policy.sites = {.homes = ring::detached(parts.policy.sites.homes, ring.cluster())};
   return ring::Ring::make(std::move(parts));
 }
 

@@ -50,7 +50,8 @@ bool InquiryDispatch::in_no_cluster() const {
 }
 
 void InquiryDispatch::operator()(port::AtomicRequest&& request) {
-  if (request.key.kind == ring::KeyKind::atomic_item && rooms.cluster)
+  if (request.key.kind == ring::KeyKind::atomic_item && rooms.cluster &&
+      request.operation.kind != wire::AtomicOperation::Kind::copy)
     if (auto allowed = ring::check_item_kind(rooms.cluster->ring(), request.key.bucket(), true); !allowed)
       return out.answer(client, port::Failure{.error = allowed.error()});
   if (!request.timeout) request.timeout = timeout_for_size(rooms.config.timeout, request.operation.value.size());
@@ -165,6 +166,11 @@ void InquiryDispatch::operator()(port::UsersRequest&&) {
 void InquiryDispatch::operator()(port::BucketsRequest&& request) {
   if (request.defaults_only ? !in_no_cluster() : serves())
     rooms.cluster->coordinator.on_client(client, request, rooms.cluster->view(now), out);
+}
+
+void InquiryDispatch::operator()(port::SiteRequest&& request) {
+  rooms.troubles.exclude(client);
+  if (!refused()) rooms.cluster->run(now, out, [&] { rooms.cluster->feed.server().on_client(client, request); });
 }
 
 void InquiryDispatch::operator()(port::InfoRequest&&) {

@@ -43,8 +43,22 @@ struct InquiryDispatch {
   void operator()(port::PolicyRequest&& request);
   void operator()(port::UsersRequest&& request);
   void operator()(port::BucketsRequest&& request);
+  void operator()(port::FeedRequest&& request) { run_in(&Cluster::change_feed, std::move(request)); }
+  void operator()(port::SiteRequest&& request);
+  void operator()(port::LinkAddRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
+  void operator()(port::LinkWaitRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
+  void operator()(port::LinkVerifyRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
+  void operator()(port::PromoteRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
 
  private:
+  /// Hands the request to a module that is built on feed::Runner.
+  template <class Module, class Request>
+  void run_in(Module Cluster::*module, Request request) {
+    rooms.troubles.exclude(client);
+    if (refused()) return;
+    Cluster& cluster = *rooms.cluster;
+    cluster.run(now, out, [&] { (cluster.*module).on_client(client, std::move(request)); });
+  }
   bool refused() const;
   /// Also while its actors are confirmed: then other replicas issue the writes.
   bool serves() const { return rooms.life == Rooms::Life::confirming || !refused(); }

@@ -60,6 +60,7 @@ struct MessagesWithoutRing : CommonMessages {
   void operator()(const wire::AtomicConfirm& message) const { refuse<wire::AtomicConfirmed>(message.request); }
   void operator()(const wire::AtomicPrepare& message) const { refuse<wire::AtomicPromise>(message.request); }
   void operator()(const wire::AtomicAccept& message) const { refuse<wire::AtomicAccepted>(message.request); }
+  void operator()(const wire::FeedRequest& message) const { refuse<wire::FeedReply>(message.request); }
 
   void operator()(const wire::FlowMark& mark) const { out.send(from, wire::FlowAck{mark.number, true}); }
 
@@ -104,6 +105,12 @@ struct ClusterMessages : CommonMessages {
     if constexpr (std::same_as<Message, wire::AtomicOutcome>)
       if (port::asker_of(message.request) != port::Room::atomic) return coordinate(std::forward<Message>(message));
     cluster.atomic.on_message(from, std::forward<Message>(message), cluster.view(now), out);
+  }
+
+  template <port::OneOf<wire::FeedRequest, wire::FeedReply> Message>
+  void operator()(Message&& message) {
+    cluster.book.on_epoch_seen(from, message.epoch, now, out);
+    cluster.run(now, out, [&] { cluster.feed.runner().on_message(from, message); });
   }
 
   void operator()(wire::ActorCheck&& message) {

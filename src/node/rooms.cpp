@@ -5,6 +5,8 @@
 #include <span>
 #include <utility>
 
+#include "port/own_request.hpp"
+
 namespace starling::node {
 
 namespace {
@@ -95,15 +97,18 @@ void Rooms::see_to_requests(std::size_t effects_before, Instant now, port::Outbo
 /// True if a hint was left, which only rooms of a cluster do.
 bool Rooms::heed_effects(std::size_t effects_before, Instant now, port::Outbox& out) {
   bool hint_left = false;
-  for (const port::Effect& effect : std::span(out.effects()).subspan(effects_before)) {
+  for (port::Effect& effect : std::span(out.effects()).subspan(effects_before)) {
     const auto* store = std::get_if<port::Store>(&effect);
+    auto* answer = std::get_if<port::AnswerClient>(&effect);
     if (store && cluster) cluster->slow_disks.on_submitted(*store, now);
     if (store)
       hint_left = hint_left || leaves_hint(store->command);
-    else if (const auto* answer = std::get_if<port::AnswerClient>(&effect))
+    else if (answer != nullptr)
       troubles.record(*answer, now);
     else if (std::holds_alternative<port::Halt>(effect))
       life = Life::halted;
+    if (answer != nullptr && answer->token.value >= port::first_core_token)
+      effect = cluster->feed.runner().take_answer(std::move(*answer), now);
   }
   return hint_left;
 }
@@ -113,9 +118,7 @@ void Rooms::stop(Instant now, port::Outbox& out) {
   life = Life::stopping;
   out.notice(port::NoticeKind::leaving, port::Severity::info, {}, "is stopping: finishing requests in flight");
   membership.leave(now, out);
-  if (cluster) cluster->atomic.on_stop(cluster->view(now), out);
-  if (cluster) cluster->coordinator.on_stop(out);
-  if (cluster) cluster->expiry.on_stop();
+  if (cluster) cluster->on_stop(now, out);
   stop_deadline_ = now + stop_patience;
   stop_timer_ = tickets.next();
   out.arm(stop_timer_, stop_deadline_);

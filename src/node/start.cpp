@@ -47,7 +47,9 @@ void find_cluster(Rooms& rooms, Instant now, port::Outbox& out) {
 
 void become_ready(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out) {
   rooms.life = Life::ready;
+  cluster.ready = true;
   cluster.coordinator.confirm_actors();
+  cluster.announce_serving(out);
   cluster.expiry.on_ready();
   if (!cluster.votes.admitted()) cluster.votes.recover_votes(now, out);
   cluster.voters.poll(cluster.view(now), out);

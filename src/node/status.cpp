@@ -16,6 +16,7 @@
 #include "health/report/loss_problems.hpp"
 #include "health/report/repair_report.hpp"
 #include "health/report/repair_words.hpp"
+#include "health/report/sites.hpp"
 #include "health/report/status.hpp"
 #include "membership/node_names.hpp"
 #include "node/lone_cluster.hpp"
@@ -63,6 +64,7 @@ void add_administration(const Cluster& cluster, WallTime wall, Instant now, port
   append(status.warnings, health::settings_warnings(roster, now));
   append(status.warnings, seedless_warning(roster.ring(), cluster.config));
   status.backup_age_ms = cluster.last_backup.age_ms(wall, cluster.view(now));
+  health::add_sites(roster, now, status);
   health::add_garbage(cluster.view(now), status);
   admin::add_users(roster.ring(), cluster.policy_age, now, wall, status);
 }

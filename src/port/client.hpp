@@ -20,10 +20,15 @@
 #include "format/key.hpp"
 #include "port/atomic.hpp"
 #include "port/backup.hpp"
+#include "port/changes.hpp"
 #include "port/large_collection.hpp"
+#include "port/link_commands.hpp"
+#include "port/link_status.hpp"
 #include "port/metric.hpp"
 #include "port/policy.hpp"
+#include "port/promotion.hpp"
 #include "port/repair.hpp"
+#include "port/sites.hpp"
 #include "port/topology.hpp"
 #include "wire/member_update.hpp"
 #include "wire/usage.hpp"
@@ -135,7 +140,8 @@ struct ClientRequest
                    StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
                    BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest, TouchRequest,
                    AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest,
-                   ItemWatchRequest> {
+                   ItemWatchRequest, SiteRequest, FeedRequest, StatesRequest, LinkAddRequest, LinkWaitRequest,
+                   LinkVerifyRequest, PromoteRequest> {
   using variant::variant;
   ClientRequest();
   ClientRequest(const ClientRequest&);
@@ -252,6 +258,8 @@ struct StatusReply {
   std::vector<LargeCollection> collections{};  ///< by falling bytes; their warnings are not among `warnings`
   std::optional<ClusterLoad> load{};
   std::vector<wire::ClusterEvent> events{};  ///< oldest first
+  std::vector<LinkStatus> links{};
+  std::vector<HomeStatus> homes{};
 
   bool passes_probe() const { return ready && unready.empty(); }
 };
@@ -288,7 +296,8 @@ struct Failure {
 struct ClientReply
     : std::variant<GetReply, PutReply, ScanReply, MembersReply, RingReply, StatusReply, InfoReply, StatsReply,
                    InitReply, RepairStatusReply, RepairNowReply, ChangeReply, BackupReply, PolicyReply, UsersReply,
-                   AtomicReply, BucketsReply, CanStopReply, ReconcileReply, Failure> {
+                   AtomicReply, BucketsReply, CanStopReply, ReconcileReply, SiteReply, FeedReply, StatesReply,
+                   LinkAddReply, LinkWaitReply, LinkVerifyReply, PromoteReply, Failure> {
   using variant::variant;
   ClientReply();
   ClientReply(const ClientReply&);

@@ -30,6 +30,7 @@ enum class Room : std::uint8_t {
   transfer,
   atomic,
   flow,
+  feed,
 };
 struct Ticket {
   Room room{};
@@ -76,10 +77,15 @@ struct SeedsResolved {
 };
 /// The operator or the service manager wants the node to stop: say goodbye, refuse new work.
 struct StopAsked {};
+/// The outcome of a SiteCall: the payload of the other site's SiteReply, or why there is none.
+struct SiteAnswer {
+  Ticket ticket;
+  Result<Bytes> payload;
+};
 
 /// No alias: what copies, moves and destroys any kind is compiled in event.cpp alone: a third less to build.
 struct Event : std::variant<MessageArrived, DatagramArrived, TimerElapsed, StorageAnswered, ClientAsked, PeerConnected,
-                            PeerDisconnected, SeedsResolved, StopAsked> {
+                            PeerDisconnected, SeedsResolved, StopAsked, SiteAnswer> {
   using variant::variant;
   Event();
   Event(const Event&);

@@ -61,6 +61,16 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::row_restored: return "row_restored";
     case NoticeKind::tombstone_reaped: return "tombstone_reaped";
     case NoticeKind::key_expired: return "key_expired";
+    case NoticeKind::link_failed: return "link_failed";
+    case NoticeKind::link_restored: return "link_restored";
+    case NoticeKind::link_suspended: return "link_suspended";
+    case NoticeKind::link_resumed: return "link_resumed";
+    case NoticeKind::link_resynced: return "link_resynced";
+    case NoticeKind::link_rows: return "link_rows";
+    case NoticeKind::link_bytes: return "link_bytes";
+    case NoticeKind::link_chunks_copied: return "link_chunks_copied";
+    case NoticeKind::atomic_copied: return "atomic_copied";
+    case NoticeKind::copies_compared: return "copies_compared";
     case NoticeKind::node_ready: return "node_ready";
     case NoticeKind::recovering: return "recovering";
     case NoticeKind::recovered: return "recovered";

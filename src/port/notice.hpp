@@ -72,6 +72,17 @@ enum class NoticeKind : std::uint8_t {
   row_restored,  ///< on this replica
   tombstone_reaped,
   key_expired,  ///< this node has replaced expired values with a tombstone
+  // sites
+  link_failed,
+  link_restored,
+  link_suspended,
+  link_resumed,
+  link_resynced,
+  link_rows,
+  link_bytes,
+  link_chunks_copied,
+  atomic_copied,
+  copies_compared,
   // node
   node_ready,
   recovering,

@@ -46,6 +46,12 @@ struct AnswerClient {
   ClientToken token;
   ClientReply reply;
 };
+/// Makes a SiteRequest at any node of another cluster. Exactly one SiteAnswer follows.
+struct SiteCall {
+  Ticket ticket;
+  SiteRoute route;
+  Bytes payload;
+};
 /// Peer connections made from now on say they belong to this cluster.
 struct JoinedCluster {
   ClusterId cluster;
@@ -60,7 +66,7 @@ struct Halt {
 
 /// No alias: what copies, moves and destroys any kind is compiled in outbox.cpp alone: a third less to build.
 struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce, ArmTimer, Store, AnswerClient,
-                             JoinedCluster, BecameReady, Halt, Notice> {
+                             JoinedCluster, BecameReady, Halt, Notice, SiteCall> {
   using variant::variant;
   Effect();
   Effect(const Effect&);

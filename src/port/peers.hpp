@@ -16,6 +16,8 @@ class Control;
 
 namespace starling::port {
 
+class SiteProgress;
+
 /// What a room that sends requests needs to know of the others: whether it is worth asking.
 /// Membership answers it; liveness never changes ownership.
 class Peers {
@@ -60,6 +62,7 @@ struct View {
   bool reincarnated{};  ///< it has lost state at some time
   flow::Control* flow{};  ///< null: nothing is limited
   const std::map<PartitionId, Epoch>* gained{};  ///< see admin::ExclusionReplica::gained()
+  const SiteProgress* sites{};                   ///< null: nothing waits for another site
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

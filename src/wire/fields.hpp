@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "causal/offer.hpp"
 #include "wire/messages.hpp"
 #include "wire/version.hpp"
 
@@ -113,11 +114,18 @@ auto fields(Of<FlowMark> auto& m) { return std::tie(m.number); }
 constexpr MessageKind kind(Type<FlowAck>) { return {69, "flow_ack", 6}; }
 auto fields(Of<FlowAck> auto& m) { return std::tie(m.number, m.stored, m.busy); }
 
+constexpr MessageKind kind(Type<FeedRequest>) { return {73, "feed_request", 6}; }
+auto fields(Of<FeedRequest> auto& m) { return std::tie(m.request, m.epoch, m.payload, m.background); }
+constexpr MessageKind kind(Type<FeedReply>) { return {74, "feed_reply", 6}; }
+auto fields(Of<FeedReply> auto& m) { return std::tie(m.request, m.error, m.epoch, m.payload, m.background); }
+
 auto fields(Of<ActorCheck::Claim> auto& m) { return std::tie(m.partition, m.actor, m.counter); }
 constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }
-auto fields(Of<ActorCheck> auto& m) { return std::tie(m.request, m.claims); }
+auto fields(Of<ActorCheck> auto& m) { return list(m.request, m.claims, since(6, m.serving)); }
 constexpr MessageKind kind(Type<ActorCheckReply>) { return {9, "actor_check_reply"}; }
-auto fields(Of<ActorCheckReply> auto& m) { return list(m.request, m.error, m.ahead, since(3, m.acknowledged)); }
+auto fields(Of<ActorCheckReply> auto& m) {
+  return list(m.request, m.error, m.ahead, since(3, m.acknowledged), since(6, m.vouches));
+}
 constexpr MessageKind kind(Type<RingFetch>) { return {10, "ring_fetch"}; }
 auto fields(Of<RingFetch> auto&) { return std::tie(); }
 constexpr MessageKind kind(Type<RingIs>) { return {11, "ring_is"}; }
@@ -212,6 +220,10 @@ auto fields(Of<Backlog> auto& m) { return std::tie(m.member, m.hints, m.age_ms);
 auto fields(Of<RequestLoad> auto& m) { return std::tie(m.requests, m.failed, m.shed, m.latencies); }
 auto fields(Of<RepairSummary> auto& m) { return std::tie(m.pairs, m.verified, m.differing, m.fetched_bytes); }
 auto fields(Of<ClusterEvent> auto& m) { return std::tie(m.time_ms, m.id, m.text); }
+auto fields(Of<LinkReport> auto& m) {
+  return std::tie(m.name, m.consumer, m.partitions, m.lag_ms, m.lag_bytes, m.catching_up, m.resyncing, m.received_bytes,
+                  m.problem, m.refused, m.differing_buckets);
+}
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,
               m.index_capacity, m.uptime_seconds, m.disk_full, m.out_of_inodes, since(4, m.security),
@@ -228,7 +240,8 @@ constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) {
   return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering),
               since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey),
-              since(5, m.ring_pending), since(5, m.token_uses), since(6, m.events_digest), since(6, m.events));
+              since(5, m.ring_pending), since(5, m.token_uses), since(6, m.events_digest), since(6, m.events),
+              since(6, m.links));
 }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }
@@ -290,7 +303,7 @@ auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.c
 auto fields(Of<AtomicOperation> auto& m) {
   return list(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id, m.expires,
               m.retry_age_ms, since(5, m.session), since(5, m.sequence), since(5, m.queue_ms), since(5, m.if_value),
-              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type));
+              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type), since(6, m.home));
 }
 auto fields(Of<AtomicResult> auto& m) {
   return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts), since(5, m.type),
@@ -343,6 +356,7 @@ auto fields(Of<BucketSize> auto& m) { return list(m.name, m.keys, m.bytes, since
 constexpr MessageKind kind(Type<BucketSizesReply>) { return {58, "bucket_sizes_reply", 4}; }
 auto fields(Of<BucketSizesReply> auto& m) { return std::tie(m.request, m.error, m.buckets, m.truncated); }
 
+auto fields(Of<causal::Offer> auto& m) { return std::tie(m.required, m.seen, m.reaped, m.compared, m.relayed); }
 auto fields(Of<Error> auto& m) { return list(m.code, m.message, since(6, m.retry_after_ms)); }
 
 template <class T>
@@ -378,7 +392,7 @@ constexpr Security::Mode last_of() {
 }
 template <>
 constexpr AtomicOperation::Kind last_of() {
-  return AtomicOperation::Kind::prepare;
+  return AtomicOperation::Kind::copy;
 }
 template <>
 constexpr ValueType last_of() {
@@ -386,7 +400,7 @@ constexpr ValueType last_of() {
 }
 template <>
 constexpr ErrorCode last_of() {
-  return ErrorCode::connection_lost;
+  return ErrorCode::not_home;
 }
 
 }  // namespace starling::wire

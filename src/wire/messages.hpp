@@ -16,6 +16,7 @@
 #include "storage/write_memory.hpp"
 #include "wire/atomic_messages.hpp"
 #include "wire/bucket_messages.hpp"
+#include "wire/link_report.hpp"
 #include "wire/member_update.hpp"
 #include "wire/repair_messages.hpp"
 #include "wire/request.hpp"
@@ -191,6 +192,25 @@ struct FlowAck {
   friend bool operator==(const FlowAck&, const FlowAck&) = default;
 };
 
+// --- Links and the change feed (feed/runner.hpp) -----------------------------------------------
+
+/// Carries a request of site_codec.hpp to another member.
+struct FeedRequest {
+  RequestId request;
+  Epoch epoch;  ///< of the sender's ring
+  Bytes payload;
+  bool background{};  ///< it has rows, and gives way to clients
+  friend bool operator==(const FeedRequest&, const FeedRequest&) = default;
+};
+struct FeedReply {
+  RequestId request;
+  std::optional<Error> error;
+  Epoch epoch{};
+  Bytes payload{};
+  bool background{};
+  friend bool operator==(const FeedReply&, const FeedReply&) = default;
+};
+
 // --- Actors ------------------------------------------------------------------------------------
 
 /// After a start: "these are my actors and how far I have issued; does anybody know more?"
@@ -203,6 +223,7 @@ struct ActorCheck {
   };
   RequestId request;
   std::vector<Claim> claims;
+  bool serving{};  ///< it asks nothing, and only says that the sender has confirmed its actors
   friend bool operator==(const ActorCheck&, const ActorCheck&) = default;
 };
 struct ActorCheckReply {
@@ -210,6 +231,7 @@ struct ActorCheckReply {
   std::optional<Error> error;
   std::vector<PartitionId> ahead;                   ///< where the replier has seen more than the claim
   std::optional<ActorCheck::Claim> acknowledged{};  ///< the last write that the asker has acknowledged to the replier
+  bool vouches{};                                   ///< the replier has been running since the asker was serving
   friend bool operator==(const ActorCheckReply&, const ActorCheckReply&) = default;
 };
 
@@ -311,6 +333,7 @@ struct Reach {
   std::vector<TokenUse> token_uses{};  ///< only in the reply to a survey
   std::uint64_t events_digest{};       ///< of the sender's health::EventLog
   std::vector<ClusterEvent> events{};  ///< that log, unless the receiver is known to have the same
+  std::vector<LinkReport> links{};
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (health/observe/slow_disks.hpp).
@@ -354,7 +377,7 @@ struct Message
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
                    AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport,
                    BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged, FlowMark, FlowAck,
-                   AtomicReceipts, AtomicConfirm, AtomicConfirmed> {
+                   AtomicReceipts, AtomicConfirm, AtomicConfirmed, FeedRequest, FeedReply> {
   using variant::variant;
   Message();
   Message(const Message&);

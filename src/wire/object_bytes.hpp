@@ -9,6 +9,8 @@ namespace starling::wire {
 
 /// The limit on the objects in one message, leaving space in the frame for its other fields.
 inline constexpr std::size_t object_bytes_max = frame_max - 2 * 1024 * 1024;
+/// The limit on the payload of a FeedRequest or FeedReply, which has such objects beside their keys and dots.
+inline constexpr std::size_t feed_payload_max = frame_max - 1024;
 
 /// Returns the total size of the message's objects.
 inline std::size_t object_bytes(const Message& message) {

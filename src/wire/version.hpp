@@ -19,7 +19,7 @@ namespace starling::wire {
 /// 6: a node that joins only on an operator's word may still ask for the place of its lost disk.
 /// Replicas say by actor which writes they have not received. Nodes acknowledge each other's flow marks.
 /// Watches subscribe to ranges, and replicas say how far they have reaped. Once that upgrade is finished, items can be
-/// atomic. Gossip has the HTTP addresses.
+/// atomic. Gossip has the HTTP addresses. Clusters can be linked (site_codec.hpp).
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 6;

@@ -26,6 +26,7 @@ fuzzers = {
   'ring': [ring],
   'script': [redis_lua],
   'session': [gateway],
+  'site_message': [wire],
   'text': [gateway],
 }
 further_sources = {

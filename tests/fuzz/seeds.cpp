@@ -24,6 +24,7 @@
 #include "topology/cluster_record.hpp"
 #include "unit/gateway/test_client.hpp"
 #include "unit/wire/random_message.hpp"
+#include "unit/wire/sample.hpp"
 #include "wire/frame.hpp"
 
 /// Writes inputs for every fuzzer to begin with, made by the real encoders: DIR/<fuzzer>/seed-<n>.
@@ -155,6 +156,12 @@ Inputs cursor_seeds() {
   const auto ring = some_ring(1, 256);
   const auto key = *ring::Key::make("users", "alice");
   return {encode(coordinator::ScanCursor{ring.partition_of(key.token), key}), encode(coordinator::ScanCursor{{3}, {}})};
+}
+
+Inputs site_message_seeds() {
+  Inputs inputs;
+  for (const auto& [name, bytes] : wire::sample_site_messages()) inputs.push_back(bytes);
+  return inputs;
 }
 
 Inputs message_seeds() {
@@ -443,6 +450,7 @@ int main(int argc, char** argv) {
   write(into / "frame", frame_seeds());
   write(into / "gossip", gossip_seeds());
   write(into / "message", message_seeds());
+  write(into / "site_message", site_message_seeds());
   write(into / "node", node_seeds());
   write(into / "object", object_seeds());
   write(into / "partition_state", partition_state_seeds());

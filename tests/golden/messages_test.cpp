@@ -89,3 +89,13 @@ TEST_CASE("what a node of an earlier version sends is read") {
       CHECK(encoded(decode_message(bytes, version).value(), version) == bytes);
   }
 }
+
+TEST_CASE("site messages have the bytes that they were released with") {
+  golden::Lines lines;
+  for (const auto& [name, bytes] : sample_site_messages()) {
+    lines[fmt::format("{}.{}", site_version, name)] = golden::hex(bytes);
+    const auto decoded = decode_site_message(bytes).value();
+    CHECK(encode_site_message(decoded.header, decoded.message) == bytes);
+  }
+  golden::compare(golden::load("site_messages.txt"), lines);
+}

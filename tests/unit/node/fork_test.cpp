@@ -67,3 +67,16 @@ TEST_CASE("a directory that cannot be read is not forked") {
   damaged["ring"] = "garbage";
   CHECK_FALSE(forked(damaged, "copy"));
 }
+
+TEST_CASE("a fork has neither the links nor the consumers of its original, and writes every bucket") {
+  Records records = directory();
+  ring::RingParts parts = ring::decode_ring(records["ring"])->parts();
+  parts.policy.upgrade = ring::newest_release.upgrade;
+  parts.policy.sites = {.links = {{.name = "west", .cluster = {5}, .addresses = {"10.1.0.1:4700"}}},
+                        .consumers = {{.name = "west", .cluster = {5}}},
+                        .homes = {.others = {.term = 1, .site = {5}}}};
+  records["ring"] = encode(ring::Ring::make(parts).value());
+  const ring::Ring copy = recalled(**forked(records, "copy")).ring.value();
+  CHECK(copy.policy().sites.empty());
+  CHECK(copy.policy().sites.homes.of("locks").is_open_at(copy.cluster()));
+}

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "wire/fields.hpp"
+#include "wire/site_fields.hpp"
 
 /// Deterministic messages with every field set from a counter. tests/golden uses them.
 namespace starling::wire {
@@ -36,6 +36,11 @@ class Sampler {
   void fill(Enum& value) { value = static_cast<Enum>(1); }
   void fill(Bytes& bytes) { bytes = "b" + std::to_string(++last_); }
   void fill(Secret& secret) { secret.fill(static_cast<std::uint8_t>(++last_)); }
+  void fill(causal::Seen& seen) {
+    const ActorId actor{++last_};
+    for (const std::uint64_t n : {1U, 2U, 5U}) seen.add({actor, n});
+  }
+  void fill(causal::VersionVector& vector) { vector.advance({ActorId{++last_}, 3}); }
   void fill(Address& address) {
     address.ip = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 0, 0, static_cast<std::uint8_t>(++last_)};
     address.port = 4702;
@@ -67,5 +72,12 @@ class Sampler {
 
   std::uint64_t last_{};
 };
+
+/// Returns the name and the bytes of a site message of each kind.
+inline std::vector<std::pair<std::string, Bytes>> sample_site_messages() {
+  return []<class... T>(Type<std::variant<T...>>) -> std::vector<std::pair<std::string, Bytes>> {
+    return {{std::string(kind(Type<T>{}).name), encode_site_message({{1}, {2}}, Sampler().sample<T>())}...};
+  }(Type<SiteMessage::variant>{});
+}
 
 }  // namespace starling::wire

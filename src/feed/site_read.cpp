@@ -1,0 +1,190 @@
+#include "feed/site_read.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "feed/applier.hpp"
+#include "feed/survey.hpp"
+
+namespace starling::feed {
+namespace {
+
+constexpr std::uint32_t site_reply_bytes_max = 8 * 1024 * 1024;
+
+/// Reads all partitions in rounds, and sleeps between them, until one has news or the wait is over.
+class PendingRead : public std::enable_shared_from_this<PendingRead> {
+ public:
+  PendingRead(Runner& runner, WriteSignal& writes, ClusterId sink, wire::SiteRead request,
+              Callback<wire::SiteReadReply> then)
+      : runner_(runner),
+        writes_(writes),
+        assumed_sites_(std::move(request.direct)),
+        bytes_max_(std::min(request.bytes_max, site_reply_bytes_max)),
+        deadline_(runner.now() + std::min(request.wait, write_wait_max)),
+        then_(std::move(then)) {
+    assumed_sites_.push_back(sink);
+    for (wire::PartitionRead& read : request.partitions) {
+      order_.push_back(read.partition);
+      partitions_[order_.back()].read = std::move(read);
+    }
+  }
+
+  void begin_round() {
+    for (auto& [id, partition] : partitions_) partition.asked.clear();
+    read(order_);
+    end_round_if_answered();
+  }
+
+ private:
+  struct Partition {
+    wire::PartitionRead read;
+    std::set<NodeId> asked;  ///< in this round
+    std::optional<wire::PartitionPage> page;
+    bool postponed{};
+
+    void fail(Error error) { page = {read.partition, std::move(error)}; }
+  };
+
+  /// Returns the best of the replicas that have not been asked yet, if any is left.
+  std::optional<NodeId> take_replica(Partition& partition) const {
+    const port::View& view = runner_.view();
+    const auto replicas = view.ring.preference_list(partition.read.partition);
+    ring::PreferenceList order(replicas.begin(), replicas.end());
+    std::ranges::stable_sort(order, {}, [&](NodeId node) {
+      return std::tuple(node != runner_.self(), view.peers.suspected(node), view.is_behind(node));
+    });
+    for (std::size_t i = 0; i < order.size(); ++i) {
+      const NodeId node = order[(partition.read.skip + i) % order.size()];
+      if (view.peers.reachable(node) && partition.asked.insert(node).second) return node;
+    }
+    return std::nullopt;
+  }
+
+  /// Acts likewise, except that only one replica can continue a pass.
+  std::optional<NodeId> take_reader(Partition& partition) const {
+    if (partition.read.after.empty()) return take_replica(partition);
+    const NodeId node = partition.read.replica.node;
+    const bool may_ask = runner_.ring().owns(node, partition.read.partition) && partition.asked.insert(node).second;
+    return may_ask ? std::optional(node) : std::nullopt;
+  }
+
+  /// Asks the next replica of each partition. One without a further replica keeps its error.
+  void read(const std::vector<PartitionId>& ids) {
+    std::map<NodeId, std::vector<PartitionId>> shares;
+    for (const PartitionId id : ids) {
+      Partition& partition = partitions_.at(id);
+      if (const auto replica = take_reader(partition)) {
+        partition.page.reset();
+        shares[*replica].push_back(id);
+      } else if (!partition.page) {
+        partition.fail({ErrorCode::unavailable, fmt::format("no replica of partition {} is reachable", id.value)});
+      }
+    }
+    for (const auto& [replica, share] : shares) {
+      wire::ReplicaRead request{.assumed_sites = assumed_sites_,
+                                .bytes_max = static_cast<std::uint32_t>(bytes_max_ / shares.size())};
+      for (const PartitionId id : share) request.partitions.push_back(partitions_.at(id).read);
+      ++unanswered_;
+      runner_.ask(replica, std::move(request),
+                  std::bind_front(&PendingRead::on_read, shared_from_this(), replica, share));
+    }
+  }
+
+  void on_read(NodeId replica, const std::vector<PartitionId>& share, Result<wire::ReplicaReadReply> reply) {
+    --unanswered_;
+    if (reply) record(replica, *std::move(reply));
+    std::vector<PartitionId> failed;
+    for (const PartitionId id : share) {
+      Partition& partition = partitions_.at(id);
+      if (!reply) partition.fail(reply.error());
+      if (partition.page && partition.page->error)
+        failed.push_back(id);
+      else if (partition.page && partition.page->held)
+        add_held(id, majority_of(runner_.ring().preference_list(id)) - 1);
+    }
+    read(failed);
+    end_round_if_answered();
+  }
+
+  void record(NodeId replica, wire::ReplicaReadReply reply) {
+    stamps_.try_emplace(replica, reply.write_stamp);
+    for (wire::PartitionPage& page : reply.found.pages)
+      if (const auto found = partitions_.find(page.partition); found != partitions_.end())
+        found->second.page = std::move(page);
+    for (const PartitionId id : reply.found.postponed)
+      if (const auto found = partitions_.find(id); found != partitions_.end()) found->second.postponed = true;
+  }
+
+  /// Adds the `held` of so many further replicas to a page. The sink deletes what is not held, so one replica's word is
+  /// not enough: it may have lost a row.
+  void add_held(PartitionId id, std::size_t replicas) {
+    if (replicas == 0) return;
+    Partition& partition = partitions_.at(id);
+    const auto replica = take_replica(partition);
+    if (!replica)
+      return partition.fail(
+          {ErrorCode::unavailable, fmt::format("a resync needs a majority of the replicas of partition {}", id.value)});
+    ++unanswered_;
+    const wire::ReplicaHeld request{id, runner_.ring().version(id), partition.read.after, partition.page->complete_to};
+    runner_.ask(*replica, request, std::bind_front(&PendingRead::on_held, shared_from_this(), id, replicas));
+  }
+
+  void on_held(PartitionId id, std::size_t replicas, const Result<wire::ReplicaHeldReply>& reply) {
+    --unanswered_;
+    if (reply) partitions_.at(id).page->held->join(reply->held);
+    add_held(id, reply ? replicas - 1 : replicas);
+    end_round_if_answered();
+  }
+
+  void end_round_if_answered() {
+    if (unanswered_ > 0) return;
+    wire::SiteReadReply reply = take_reply();
+    if (!reply.pages.empty() || !reply.postponed.empty() || runner_.now() >= deadline_) return then_(std::move(reply));
+    writes_.await(std::exchange(stamps_, {}), deadline_ - runner_.now(), /*registers_only=*/false,
+                  std::bind_front(&PendingRead::begin_round, shared_from_this()));
+  }
+
+  wire::SiteReadReply take_reply() {
+    wire::SiteReadReply reply;
+    std::uint64_t total = 0;
+    for (const PartitionId id : order_) {
+      Partition& partition = partitions_.at(id);
+      const std::uint64_t bytes = partition.page ? bytes_of(partition.page->rows) : 0;
+      // Each replica may have exceeded its share by one large row.
+      const bool fits = bytes == 0 || total == 0 || total + bytes <= 2 * std::uint64_t{site_reply_bytes_max};
+      if (partition.postponed || !fits) {
+        reply.postponed.push_back(id);
+      } else if (partition.page) {
+        total += bytes;
+        reply.pages.push_back(*std::move(partition.page));
+      }
+    }
+    return reply;
+  }
+
+  Runner& runner_;
+  WriteSignal& writes_;
+  std::vector<ClusterId> assumed_sites_;
+  const std::uint32_t bytes_max_;
+  const Instant deadline_;
+  Callback<wire::SiteReadReply> then_;
+  std::vector<PartitionId> order_;
+  std::map<PartitionId, Partition> partitions_;
+  std::map<NodeId, std::uint64_t> stamps_;  ///< from before this round's reads
+  std::size_t unanswered_{};
+};
+
+}  // namespace
+
+void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::SiteRead request,
+                   Callback<wire::SiteReadReply> then) {
+  std::make_shared<PendingRead>(runner, writes, sink, std::move(request), std::move(then))->begin_round();
+}
+
+}  // namespace starling::feed

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "wire/site_messages.hpp"
+
+/// What the members of one cluster ask each other for its links. A replica serves a partition only under the `version`
+/// that its own ring has.
+namespace starling::wire {
+
+struct ReplicaReadReply {
+  SiteReadReply found;  ///< `held` is only this replica's
+  std::uint64_t write_stamp{};
+};
+/// Reads one replica's share of a SiteRead, without waiting.
+struct ReplicaRead {
+  using Reply = ReplicaReadReply;
+  std::vector<ClusterId> assumed_sites;  ///< the sink has the rows that have just come from these
+  std::vector<PartitionRead> partitions{};
+  std::uint32_t bytes_max{};
+};
+
+struct ReplicaHeldReply {
+  causal::Seen held;
+};
+/// Asks for the dots of the siblings in a range of keys.
+struct ReplicaHeld {
+  using Reply = ReplicaHeldReply;
+  PartitionId partition;
+  Epoch version;
+  Bytes after;  ///< empty: from the start
+  Bytes last;   ///< empty: to the end
+};
+
+struct ReplicaSurveyReply {
+  std::vector<PartitionDots> partitions;  ///< only those that the replica serves and has in full
+};
+/// Asks for a replica's `seen`, abbreviated.
+struct ReplicaSurvey {
+  using Reply = ReplicaSurveyReply;
+  struct Partition {
+    PartitionId partition;
+    Epoch version;
+    /// If set, the actors that it covers are left out, and gaps are closed instead of abbreviated.
+    std::optional<causal::Seen> known{};
+  };
+  std::vector<Partition> partitions;
+};
+
+struct ReplicaApplyReply {
+  struct Partition {
+    PartitionId partition;
+    std::optional<Error> error{};
+    causal::Seen lacking{};  ///< the offer's relayed dots that the replica has not seen
+  };
+  std::vector<Partition> partitions;  ///< in the order of the request
+};
+/// Is answered when the rows are durable.
+struct ReplicaApply {
+  using Reply = ReplicaApplyReply;
+  struct Partition {
+    Epoch version;
+    PartitionRows page;
+  };
+  ClusterId source;
+  std::vector<Partition> partitions{};
+};
+
+/// These two update a replica's port::SiteProgress.
+struct ConsumerConfirmed {
+  using Reply = Acknowledged;
+  std::string consumer;
+  std::vector<Confirmation> confirmations;
+};
+struct LinkDelivered {
+  using Reply = Acknowledged;
+  struct Partition {
+    PartitionId partition;
+    std::uint64_t time_ms{};
+  };
+  ClusterId source;
+  std::vector<Partition> partitions;
+};
+
+/// Is answered once the node's write stamp differs, or after `wait`.
+struct AwaitWrite {
+  using Reply = Acknowledged;
+  std::uint64_t stamp{};
+  Duration wait{};
+  bool registers_only{};
+};
+
+}  // namespace starling::wire

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <variant>
+
+#include "base/bytes.hpp"
+#include "base/error.hpp"
+#include "wire/changes.hpp"
+#include "wire/feed_messages.hpp"
+#include "wire/home_messages.hpp"
+#include "wire/link_messages.hpp"
+#include "wire/site_messages.hpp"
+#include "wire/version.hpp"
+
+namespace starling::wire {
+
+/// Every request and reply of links and the change feed. Between sites it is the payload of a port::SiteRequest or
+/// SiteReply, and between members that of a FeedRequest or FeedReply.
+struct SiteMessage
+    : std::variant<SiteRead, SiteReadReply, SiteCheckpoint, SiteCheckpointReply, ReplicaRead, ReplicaReadReply,
+                   ReplicaHeld, ReplicaHeldReply, ReplicaSurvey, ReplicaSurveyReply, ReplicaApply, ReplicaApplyReply,
+                   ConsumerConfirmed, Acknowledged, LinkDelivered, AwaitWrite, SiteChanges, SiteChangesReply, FindNames,
+                   FindNamesReply, SiteHomes, SiteHomesReply, AtomicBuckets, AtomicBucketsReply, CopyProgress,
+                   CopyProgressReply, SiteHello, SiteHelloReply, SiteChunk, SiteChunkReply, SiteDigests,
+                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync> {
+  using variant::variant;
+  SiteMessage();
+  SiteMessage(const SiteMessage&);
+  SiteMessage(SiteMessage&&) noexcept;
+  SiteMessage& operator=(const SiteMessage&);
+  SiteMessage& operator=(SiteMessage&&) noexcept;
+  ~SiteMessage();
+};
+
+/// The version of site messages. It is independent of the peer protocol's, because sites are upgraded separately.
+inline constexpr Version site_version = 1;
+
+struct DecodedSiteMessage {
+  SiteHeader header;
+  SiteMessage message;
+};
+
+/// Returns the MessagePack array [version, header, message]. Only a request to another site has ids in its header.
+Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message);
+/// Fails with `unsupported` for a later version, and otherwise like decode_message().
+Result<DecodedSiteMessage> decode_site_message(BytesView bytes);
+
+}  // namespace starling::wire

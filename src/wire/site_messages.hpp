@@ -1,0 +1,107 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/error.hpp"
+#include "base/time.hpp"
+#include "causal/offer.hpp"
+#include "wire/request.hpp"
+
+/// The requests with which a sink pulls plain keys and items from its source (docs/internals/sites.md). Any node of the
+/// source answers them for any partition. Each request names the type of its `Reply`; site_codec.hpp lists all kinds.
+namespace starling::wire {
+
+/// Comes with every request of another site.
+struct SiteHeader {
+  ClusterId sink;
+  ClusterId source;  ///< zero while the sink does not know it yet
+};
+
+/// One process of a node. Its `seen` only grows, and it loses no row unnoticed.
+struct ReplicaBoot {
+  NodeId node;
+  std::uint64_t nonce{};
+  friend bool operator==(const ReplicaBoot&, const ReplicaBoot&) = default;
+};
+
+/// Asks for the next page of a *pass*, which returns each row of the partition that has a dot outside `since`.
+struct PartitionRead {
+  PartitionId partition;
+  causal::Seen since;     ///< may be abbreviated
+  Bytes after{};          ///< `complete_to` of the previous page; empty for the first
+  ReplicaBoot replica{};  ///< of a later page: the sender of the first
+  std::uint32_t skip{};   ///< of a first page: rotates the order of the replicas, past those that seem to be behind
+  bool resync{};          ///< forces a resync, or continues one
+};
+
+struct PartitionPage {
+  PartitionId partition;
+  std::optional<Error> error{};  ///< the pass has to begin again
+  ReplicaBoot replica{};         ///< unless this is the only page
+  /// The replica's, as of this page. It may lack dots above its base that `since` has. A pass offers that of its first
+  /// page.
+  causal::Seen seen{};
+  std::vector<Row> rows{};         ///< as stored: causal::decode_stored_object(), and then fill() with `seen`
+  Bytes complete_to{};             ///< empty: this page is the last
+  causal::Seen assumed{};          ///< the dots of rows that were left out because they came from the sink or `direct`
+  causal::Seen relayed{};          ///< of a first page, for causal::Offer
+  causal::VersionVector reaped{};  ///< tombstones up to these dots may be gone; may be empty if `since` has them all
+  /// Set in a resync: the dots of the siblings that any of a majority of the replicas holds in this page's range.
+  std::optional<causal::Seen> held{};
+  std::uint64_t bytes_left{};  ///< an estimate for the rest of the pass
+};
+
+struct SiteReadReply {
+  std::vector<PartitionPage> pages;  ///< a partition without news has none
+  /// These did not fit into `bytes_max`. They may have news, and should come first in the next request.
+  std::vector<PartitionId> postponed{};
+};
+/// Reads the partitions in the given order. If none has news, the source waits for a write.
+struct SiteRead {
+  using Reply = SiteReadReply;
+  std::vector<PartitionRead> partitions;
+  std::uint32_t bytes_max{};  ///< of all rows; a replica's first row always fits
+  Duration wait{};
+  std::vector<ClusterId> direct{};  ///< the other sites from which the sink pulls at present
+};
+
+struct PartitionDots {
+  PartitionId partition;
+  causal::Seen seen;  ///< abbreviated
+};
+
+/// How far a consumer has come in one partition.
+struct Confirmation {
+  PartitionId partition;
+  causal::Seen seen;             ///< what a majority of the sink's replicas has seen
+  std::uint64_t delivered_ms{};  ///< it has all writes that were done by this time of the source; 0: unknown
+  std::uint64_t bytes_left{};
+};
+
+struct SiteCheckpointReply {
+  std::uint64_t time_ms{};  ///< had certainly passed at the source before its survey began
+  /// For each partition of which a majority has answered, the union of their `seen`. Actors that the confirmation
+  /// covers are left out, so the set is empty if the partition is delivered up to `time_ms` already.
+  std::vector<PartitionDots> partitions;
+};
+struct SiteCheckpoint {
+  using Reply = SiteCheckpointReply;
+  std::vector<Confirmation> confirmations;
+};
+
+/// What a puller hands to the replicas of a partition at its own site.
+struct PartitionRows {
+  PartitionId partition;
+  std::vector<Row> rows{};               ///< stripped or filled
+  causal::VersionVector base{};          ///< fills the rows: the base of their page's `seen`
+  std::optional<causal::Offer> offer{};  ///< ends a pass
+  causal::Seen unclaimed{};              ///< relayed dots of earlier offers that no replica has; set by feed::Applier
+};
+
+/// The reply to a request that has no result.
+struct Acknowledged {};
+
+}  // namespace starling::wire
