@@ -3,7 +3,8 @@ msgpack_sources = files('msgpack_reader.cpp', 'msgpack_scan.cpp')
 if programs
   format_lib = static_library('format', msgpack_sources,
     'backup_formats.cpp', 'envelope.cpp', 'key.cpp', 'receipts.cpp',
-    'large/checksum.cpp', 'large/chunks.cpp', 'large/content.cpp', 'large/entry.cpp', 'large/index.cpp', 'large/upload_id.cpp',
+    'large/checksum.cpp', 'large/chunks.cpp', 'large/content.cpp', 'large/entry.cpp', 'large/index.cpp',
+    'large/lease.cpp', 'large/upload_id.cpp',
     dependencies: [base, msgpack, fmt])
   format = declare_dependency(link_with: format_lib, dependencies: [base, msgpack, fmt])
 endif

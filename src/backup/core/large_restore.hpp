@@ -4,7 +4,7 @@
 
 #include "backup/core/catalog.hpp"
 #include "backup/core/steps.hpp"
-#include "format/large/entry.hpp"
+#include "format/large/lease.hpp"
 
 namespace starling::backup {
 
@@ -12,10 +12,7 @@ namespace starling::backup {
 using RecordSource = std::function<api::Result<Record>(const Location&)>;
 
 /// Brings back the chunks of one large value under its original upload id, before its manifest is written.
-///
-/// The sweep may be deleting these very chunks. So the restore first leases the upload's entry and then writes every
-/// chunk with a new dot. The sweep reads a chunk, checks that the entry is unchanged, and deletes with the context of
-/// that read, which cannot cover the new dot. A value that the key still has is only checked and repaired.
+/// A value that the key still has is only checked and repaired.
 class LargeRestore {
  public:
   /// `referenced`: the key has this value now.
@@ -32,24 +29,15 @@ class LargeRestore {
   bool repaired() const { return repaired_; }
 
  private:
-  void read_entry(const Completion& done);
-  void write_entry(WallTime unused, const Completion& done);
-  void take_lease(const Completion& done);
-  void add_to_index(const Completion& done);
   void write_chunks(const Completion& done);
   void write_chunk(std::size_t number, const Completion& done);
-  void check_lease(const Completion& done);
-  void end_lease(const Completion& done);
 
   Cluster& cluster_;
   const RecordSource& source_;
-  ring::Key key_;
   SavedKey::LargeValue value_;
-  bool in_use_;  ///< the sweep leaves the chunks alone even without a lease
+  large::Lease lease_;
   bool repaired_{};
   bool dry_run_{};
-  Result<large::Entry> entry_;
-  Bytes entry_context_;
 };
 
 }  // namespace starling::backup
