@@ -48,20 +48,24 @@ BytesView zstd_frame(BytesView compressed) { return compressed.substr(std::min(f
 }  // namespace
 
 std::optional<Bytes> compress(BytesView original) {
-  if (original.size() < compressible_bytes_min || original.size() > compressible_bytes_max || looks_random(original))
-    return std::nullopt;
+  if (original.size() < compressible_bytes_min || looks_random(original)) return std::nullopt;
+  return compress_like(original, {});
+}
+
+std::optional<Bytes> compress_like(BytesView original, BytesView similar) {
+  if (original.size() < compressible_bytes_min || original.size() > compressible_bytes_max) return std::nullopt;
   Bytes out;
   resize_for_overwrite(out, original.size() - original.size() / 8);  // zstd fails if the result does not fit
-  const std::size_t size =
-      ZSTD_compressCCtx(zstd_context<ZSTD_CCtx, ZSTD_createCCtx, ZSTD_freeCCtx>(), out.data() + frame_offset,
-                        out.size() - frame_offset, original.data(), original.size(), zstd_level);
+  const std::size_t size = ZSTD_compress_usingDict(
+      zstd_context<ZSTD_CCtx, ZSTD_createCCtx, ZSTD_freeCCtx>(), out.data() + frame_offset, out.size() - frame_offset,
+      original.data(), original.size(), similar.data(), similar.size(), zstd_level);
   if (ZSTD_isError(size) != 0) return std::nullopt;
   store_fixed64(out.data(), hash64(original));
   out.resize(frame_offset + size);
   return out;
 }
 
-Result<Bytes> decompress(BytesView compressed, std::size_t bytes_max) {
+Result<Bytes> decompress(BytesView compressed, std::size_t bytes_max, BytesView similar) {
   const auto damaged = [] { return fail(ErrorCode::malformed, "a compressed value is damaged"); };
   const BytesView frame = zstd_frame(compressed);
   const std::size_t size = original_size(compressed);
@@ -69,8 +73,9 @@ Result<Bytes> decompress(BytesView compressed, std::size_t bytes_max) {
   if (size > bytes_max) return fail(ErrorCode::malformed, "a compressed value exceeds the size limit");
   Bytes out;
   resize_for_overwrite(out, size);
-  const std::size_t written = ZSTD_decompressDCtx(zstd_context<ZSTD_DCtx, ZSTD_createDCtx, ZSTD_freeDCtx>(), out.data(),
-                                                  size, frame.data(), frame.size());
+  const std::size_t written =
+      ZSTD_decompress_usingDict(zstd_context<ZSTD_DCtx, ZSTD_createDCtx, ZSTD_freeDCtx>(), out.data(), size,
+                                frame.data(), frame.size(), similar.data(), similar.size());
   if (written != size || hash64(out) != original_hash(compressed)) return damaged();
   return out;
 }

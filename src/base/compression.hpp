@@ -20,7 +20,10 @@ inline constexpr std::size_t compressible_bytes_max = std::size_t{9} * 1024 * 10
 std::optional<Bytes> compress(BytesView original);
 /// Takes bytes from anybody. Fails with `malformed` if they are invalid, do not match their hash, or would yield more
 /// than `bytes_max`, which is checked before any allocation.
-Result<Bytes> decompress(BytesView compressed, std::size_t bytes_max = compressible_bytes_max);
+Result<Bytes> decompress(BytesView compressed, std::size_t bytes_max = compressible_bytes_max, BytesView similar = {});
+
+/// Acts as compress() without the sample, for a reader who has `similar` too and passes it to decompress().
+std::optional<Bytes> compress_like(BytesView original, BytesView similar);
 
 /// Returns the size that a compressed value states, or 0 if its header is invalid.
 std::size_t original_size(BytesView compressed);
