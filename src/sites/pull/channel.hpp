@@ -1,0 +1,71 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "feed/feed.hpp"
+#include "sites/pull/window.hpp"
+
+namespace starling::sites {
+
+inline port::SiteEndpoint endpoint_of(const ring::Link& link) {
+  return {.addresses = link.addresses, .login = link.login, .members = link.members};
+}
+
+/// Returns whether a link cannot get past the error without an operator.
+bool is_refusal(const Error& error);
+
+/// One node's way to the source of a link. Rows and chunks share its window.
+class Channel {
+ public:
+  enum class Priority : std::uint8_t { rows, chunks };
+
+  Channel(feed::Feed& feed, ClusterId source) : feed_(feed), source_(source) {}
+
+  feed::Feed& feed() const { return feed_; }
+  ClusterId source() const { return source_; }
+  /// Returns false while the link is paused, and once it is removed or closed.
+  bool is_open() const;
+  void close();
+
+  /// Calls the source at its present endpoint. Fails unless the channel is open.
+  template <class Request>
+  void call(Request request, feed::Callback<typename Request::Reply> then, Duration wait = {}) {
+    if (!is_open())
+      return feed_.runner().after({}, [then] { then(fail(ErrorCode::unavailable, "the link has stopped")); });
+    port::SiteRoute route{endpoint_of(*link()), wait, std::exchange(prefers_another_node_, false)};
+    feed_.runner().call(std::move(route), source_, std::move(request), std::move(then));
+  }
+  /// Makes the next calls go to another node of the source, if there is one.
+  void prefer_another_node() { prefers_another_node_ = true; }
+
+  /// Counts the bytes of rows or chunks, for the metrics.
+  void count_received(std::uint64_t bytes);
+  std::uint64_t received_bytes() const { return received_bytes_; }
+
+  const Window& window() const { return window_; }
+  /// Calls `then` when the window has space or the channel is closed, which may be at once.
+  void await_space(Priority priority, std::function<void()> then);
+  Window::Transfer begin(std::uint64_t reserved) { return window_.begin(reserved, feed_.runner().now()); }
+  /// Ends a transfer with the number of bytes that it has brought, or with nothing if it has failed.
+  void end(const Window::Transfer& transfer, std::optional<std::uint64_t> bytes);
+  /// Drops the callbacks of await_space(), which may own the channel. It is for a node that is being destroyed.
+  void drop_waiters() { waiters_.clear(); }
+
+ private:
+  const ring::Link* link() const { return feed_.runner().ring().policy().sites.find_link(source_); }
+  void wake_waiters();
+
+  feed::Feed& feed_;
+  ClusterId source_;
+  bool is_closed_{};
+  bool prefers_another_node_{};
+  std::uint64_t received_bytes_{};
+  Window window_;
+  std::deque<std::function<void()>> waiters_;
+  bool is_waking_{};
+};
+
+}  // namespace starling::sites

@@ -1,0 +1,156 @@
+#include "sites/pull/checkpoints.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/planted.hpp"
+#include "causal/abbreviation.hpp"
+
+namespace starling::sites {
+namespace {
+
+/// A healthy link reaches a target within this time.
+constexpr Duration target_timeout = 2s;
+/// After this time a partition returns to the replica that is cheapest for the source.
+constexpr Duration replica_skip_period = 1min;
+constexpr Duration passing_fault_max = 5s;
+
+/// Returns the surveyed dots of a majority, and those sets of the source that they cover. If this site has more of a
+/// fragmented set, the source cannot resolve its abbreviation.
+causal::Seen confirmed_dots(const causal::Seen& surveyed, const causal::Seen& resolved, const causal::Seen& of_source) {
+  causal::Seen covered;
+  for (const auto& [actor, dots] : of_source.actors()) {
+    const causal::DotSet* here = resolved.find(actor);
+    if (dots.max() > dots.base() && here != nullptr && *here != dots && here->covers(dots)) covered.join(actor, dots);
+  }
+  causal::Seen confirmed = causal::abbreviate(covered, feed::surveyed_gaps_max);
+  confirmed.join(surveyed);
+  return confirmed;
+}
+
+}  // namespace
+
+Checkpoints::Checkpoints(std::shared_ptr<Channel> channel, std::shared_ptr<const Partitions> partitions,
+                         const homes::Service& homes)
+    : channel_(std::move(channel)),
+      runner_(channel_->feed().runner()),
+      partitions_(std::move(partitions)),
+      homes_(homes),
+      succeeded_at_(runner_.now()) {}
+
+void Checkpoints::advance() {
+  if (!channel_->is_open() || partitions_->empty()) {
+    failure_.reset();
+    succeeded_at_ = runner_.now();
+  } else if (!std::exchange(is_running_, true)) {
+    channel_->feed().survey(ids_of(*partitions_), std::bind_front(&Checkpoints::on_surveyed, shared_from_this()));
+  }
+}
+
+void Checkpoints::on_surveyed(const std::vector<feed::Surveyed>& surveyed) {
+  std::map<PartitionId, causal::Seen> confirmed;
+  std::vector<wire::PartitionRows> offers;
+  for (const feed::Surveyed& one : surveyed) {
+    if (!partitions_->contains(one.partition)) continue;
+    Partition& partition = *partitions_->at(one.partition);
+    const causal::Seen resolved = causal::resolve(one.by_majority, partition.position.own());
+    if (const auto time_ms = partition.targets.reach(resolved)) deliver(partition, *time_ms);
+    chase(partition, offers);
+    confirmed[partition.id] = confirmed_dots(one.by_majority, resolved, partition.position.coming());
+  }
+  publish_deliveries();
+  if (!offers.empty()) channel_->feed().apply(channel_->source(), offers, [](const auto&) {});
+
+  wire::SiteCheckpoint request{progress()};
+  std::erase_if(request.confirmations,
+                [&](const wire::Confirmation& one) { return !confirmed.contains(one.partition); });
+  for (wire::Confirmation& one : request.confirmations) one.seen = std::move(confirmed.at(one.partition));
+  channel_->call(std::move(request),
+                 std::bind_front(&Checkpoints::on_reply, shared_from_this(), runner_.now(), confirmed.size()));
+}
+
+void Checkpoints::chase(Partition& partition, std::vector<wire::PartitionRows>& offers) const {
+  const Instant now = runner_.now();
+  if (now >= partition.skipped_at + replica_skip_period) partition.skipped_replicas = 0;
+  const Targets::Target* overdue = partition.targets.received_by(now - target_timeout);
+  if (overdue == nullptr || partition.behind_since) return;
+  if (partition.position.own().covers(overdue->dots)) {
+    // Other replicas here have missed rows. An offer that they cannot meet makes them fetch those.
+    offers.push_back({.partition = partition.id, .offer = {{.required = overdue->dots, .seen = overdue->dots}}});
+  } else if (!failure_ && !partition.position.expects(overdue->dots) && now >= partition.skipped_at + target_timeout) {
+    // The replica that is being read has missed writes.
+    ++partition.skipped_replicas;
+    partition.skipped_at = now;
+  }
+}
+
+void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteCheckpointReply> reply) {
+  is_running_ = false;
+  if (!reply) {
+    failure_ = reply.error();
+    return;
+  }
+  source_ms_ = reply->time_ms;
+  source_asked_at_ = sent;
+  for (wire::PartitionDots& target : reply->partitions) {
+    if (!partitions_->contains(target.partition)) continue;
+    Partition& partition = *partitions_->at(target.partition);
+    if (planted(Bug::delivered_early)) target.seen = {};
+    partition.targets.add({std::move(target.seen), reply->time_ms, runner_.now()});
+    if (const auto time_ms = partition.targets.reach({})) deliver(partition, *time_ms);
+  }
+  publish_deliveries();
+
+  if (reply->partitions.size() < asked) {
+    channel_->prefer_another_node();  // this one may be cut off from its cluster
+    failure_ = {ErrorCode::unavailable, "some partitions lack a majority at the other site: see 'kvcli status' there"};
+  } else if (asked < partitions_->size()) {
+    failure_ = {ErrorCode::unavailable, "some partitions lack a majority at this site: see 'kvcli status'"};
+  } else {
+    succeeded_at_ = runner_.now();
+    if (!std::exchange(failure_, std::nullopt)) return;
+    for (const auto& [id, partition] : *partitions_) partition->clear_failures();
+  }
+}
+
+void Checkpoints::deliver(Partition& partition, std::uint64_t time_ms) {
+  partition.delivered_ms = unpublished_[partition.id] = time_ms;
+  partition.clear_failures();
+}
+
+void Checkpoints::publish_deliveries() {
+  channel_->feed().deliver(channel_->source(), std::exchange(unpublished_, {}));
+}
+
+std::vector<wire::Confirmation> Checkpoints::progress() const {
+  // A partition that waits for its first page is probably like those that are being read.
+  std::uint64_t sampled_bytes = 0;
+  std::uint64_t samples = 0;
+  for (const auto& [id, partition] : *partitions_) {
+    sampled_bytes += partition->pass_bytes;
+    samples += partition->pass_bytes > 0 ? 1 : 0;
+  }
+  std::vector<wire::Confirmation> all;
+  for (const auto& [id, partition] : *partitions_) {
+    const bool is_unread = partition->behind_since && !partition->position.is_in_pass() && samples > 0;
+    all.push_back(
+        {.partition = id,
+         .delivered_ms = std::min(partition->delivered_ms, homes_.copied_ms(channel_->source(), id)),
+         .bytes_left = partition->large_bytes + (is_unread ? sampled_bytes / samples : partition->unread_bytes)});
+  }
+  return all;
+}
+
+std::uint64_t Checkpoints::source_time_ms(const port::View& view) const {
+  return source_ms_ == 0 ? view.time.earliest.unix_ms : source_ms_ + (view.now - source_asked_at_) / 1ms;
+}
+
+bool Checkpoints::is_connected(Instant now) const { return now < succeeded_at_ + passing_fault_max; }
+
+std::optional<Error> Checkpoints::problem(Instant now) const {
+  // A node of the source may also refuse for a moment, because it does not have the newest policy yet.
+  const bool is_refused = failure_ && is_refusal(*failure_) && now >= succeeded_at_ + passing_fault_max / 2;
+  return is_refused || !is_connected(now) ? failure_ : std::nullopt;
+}
+
+}  // namespace starling::sites

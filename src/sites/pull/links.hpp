@@ -1,0 +1,43 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "sites/pull/link.hpp"
+
+namespace starling::sites {
+
+/// Keeps a Link for each link of the policy, gives it the partitions that this node pulls, and reports the progress.
+class Links {
+ public:
+  /// Also makes this node answer wire::LinkProgress and LinkResync.
+  Links(feed::Feed& feed, homes::Service& homes);
+
+  /// These three act as in Sites.
+  void poll();
+  void stop();
+  std::vector<wire::LinkReport> reports(const port::View& view) const;
+
+ private:
+  void on_surveyed(Result<storage::SurveyAnswer> answer);
+  void follow_policy();
+  /// Returns what the consumer has confirmed of a partition, without the dots.
+  wire::Confirmation progress_of(const ring::Consumer& consumer, PartitionId partition) const;
+  wire::LinkProgressReply progress(const wire::LinkProgress& request) const;
+  void resync(const wire::LinkResync& request);
+
+  feed::Feed& feed_;
+  feed::Runner& runner_;
+  homes::Service& homes_;
+  LargeRows large_rows_;
+  std::map<ClusterId, std::shared_ptr<Link>> links_;
+  std::vector<PartitionId> pulled_;
+  /// For each consumer with a partition whose progress is unknown: since when that is so.
+  std::map<std::string, Instant> unknown_since_;
+  bool is_surveying_{};
+  bool is_stopped_{};
+};
+
+}  // namespace starling::sites

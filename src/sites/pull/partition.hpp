@@ -1,0 +1,104 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "sites/pull/position.hpp"
+#include "sites/pull/targets.hpp"
+
+namespace starling::sites {
+
+/// Numbers the work that follows from a partition's pages: storing rows, copying large values, ending a resync.
+class Jobs {
+ public:
+  std::uint64_t begin() { return *running_.insert(next_++).first; }
+  void end(std::uint64_t job);
+  /// Returns the number that the next job will have.
+  std::uint64_t next() const { return next_; }
+  bool has_any_before(std::uint64_t job) const { return !running_.empty() && *running_.begin() < job; }
+
+ private:
+  std::uint64_t next_{};
+  std::set<std::uint64_t> running_;
+};
+
+/// Counts the failures in a row.
+struct Failures {
+  std::uint32_t count{};
+  Error last{};
+
+  void add(Error error);
+  /// Returns `first` doubled for each failure, up to sixteen times as much.
+  Duration backoff(Duration first) const;
+};
+
+/// A puller's state of one partition of one link. It is only in memory: a new puller starts from its replica's `seen`.
+class Partition {
+ public:
+  Partition(PartitionId partition, Instant now) : id(partition), progress_known_at(now) {}
+
+  const PartitionId id;
+  bool is_released{};  ///< another node pulls it now, or the link is gone
+
+  // Reading.
+  Position position;
+  bool is_being_read{};
+  std::uint64_t restarts{};             ///< tells whether a page is from before restart()
+  std::optional<Instant> behind_since;  ///< set while the source is known to have more
+  std::uint64_t pass_bytes{};           ///< the source's estimate for the last pass that has begun
+  std::uint64_t unread_bytes{};         ///< and for its rest
+  std::uint32_t skipped_replicas{};     ///< of the source, because they were behind
+  Instant skipped_at;
+  Instant retry_at;
+
+  // Storing.
+  Jobs jobs;
+  std::uint64_t large_bytes{};  ///< of the large values that wait to be copied
+  std::uint32_t resyncs{};      ///< that are read, and not yet compared
+
+  // Checkpoints.
+  Targets targets;
+  std::uint64_t delivered_ms{};  ///< the time of the last target that it has reached, or 0
+  Instant progress_known_at;     ///< when it last had such a time for its copies too, or was taken on
+
+  /// Takes the replica's present `seen`, and doubts the coming dots if they are overdue.
+  void on_surveyed(causal::Seen own, Instant now);
+  void set_behind(bool is_behind, Instant now);
+  /// Reports that a read has brought no page.
+  void on_no_news(Instant now);
+  /// Delays the next read.
+  void back_off(Error error, Instant now);
+  /// Does so too, and begins the pass again.
+  void restart(Error error, Instant now);
+  void force_resync();
+  /// Reports that a read has succeeded, and that its rows are stored.
+  void on_progress() { failures_ = {}; }
+  /// Reports a row that could not be stored. It holds up no other row, and is asked for again once it is overdue.
+  void on_stuck(Error error);
+  /// Forgets all failures, because their cause is gone.
+  void clear_failures();
+
+  /// Returns the error that keeps the partition from advancing, unless it may still be a passing one.
+  std::optional<Error> problem() const;
+
+ private:
+  /// Dots that should be here soon after the jobs before `next_job` have ended.
+  struct Expectation {
+    causal::Seen dots;
+    std::uint64_t next_job{};
+    Instant since;
+  };
+  Expectation expectation_;
+  Failures failures_;
+  Failures stuck_rows_;  ///< counts once for each attempt at all of them
+  bool is_stuck_{};
+};
+
+using Partitions = std::map<PartitionId, std::shared_ptr<Partition>>;
+
+std::vector<PartitionId> ids_of(const Partitions& partitions);
+
+}  // namespace starling::sites

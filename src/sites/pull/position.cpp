@@ -1,0 +1,135 @@
+#include "sites/pull/position.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.hpp"
+#include "causal/abbreviation.hpp"
+
+namespace starling::sites {
+namespace {
+
+/// An actor with more gaps is *fragmented*, as after a restore or an interrupted pass.
+constexpr std::size_t brief_gaps_max = 128;
+/// Keeps a read within one message.
+constexpr std::size_t listed_gaps_max = 250'000;
+constexpr std::uint64_t bytes_per_gap = 2;
+
+bool is_fragmented(const causal::DotSet* dots) { return dots != nullptr && dots->gaps().count > brief_gaps_max; }
+
+}  // namespace
+
+void Position::set_own(causal::Seen own) {
+  if (!own.covers(own_)) {  // the replica has lost rows, which the present pass may have skipped
+    coming_.join(own_);
+    doubt();
+  }
+  if (own != own_) own_ = std::move(own);  // an unchanged set has its gaps counted already
+  has_own_ = true;
+}
+
+causal::Seen Position::expected() const {
+  causal::Seen both = own_;
+  both.join(coming_);
+  return both;
+}
+
+bool Position::expects(const causal::Seen& dots) const { return expected().covers(dots); }
+
+std::uint64_t Position::gap_bytes() const {
+  if (!lists_gaps_) return 0;
+  const causal::Seen listed = pass_ ? pass_->since : expected();
+  std::uint64_t gaps = 0;
+  for (const auto& [actor, dots] : listed.actors())
+    if (is_fragmented(&dots)) gaps += dots.gaps().count;
+  return gaps * bytes_per_gap;
+}
+
+causal::Seen Position::since() const {
+  causal::Seen dots = causal::abbreviate(own_, brief_gaps_max);
+  // The coming sets are those of the source, so it can resolve them even if this site has more.
+  dots.join(causal::abbreviate(coming_, brief_gaps_max));
+  if (lists_gaps_) dots.join(causal::abbreviate(expected(), listed_gaps_max));
+  return dots;
+}
+
+wire::PartitionRead Position::next_read(PartitionId partition) {
+  ensure(can_read(), "a read starts from the replica's seen");
+  if (!pass_) {
+    if (std::exchange(is_doubted_, false)) {
+      coming_ = {};
+      lists_gaps_ = true;
+    }
+    return {.partition = partition, .since = since(), .resync = wants_resync_};
+  }
+  // Otherwise a long pass would bring back the writes that this site has sent meanwhile.
+  for (const causal::Dot base : own_.base().entries()) pass_->since.join(base.actor, {base.n, {}});
+  return {.partition = partition,
+          .since = pass_->since,
+          .after = pass_->after,
+          .replica = pass_->replica,
+          .resync = is_resyncing()};
+}
+
+bool Position::has_fragmented_actor(const causal::Seen& dots) const {
+  return std::ranges::any_of(dots.actors(), [this](const causal::Seen::Entry& entry) {
+    return is_fragmented(own_.find(entry.first)) || is_fragmented(coming_.find(entry.first));
+  });
+}
+
+Result<std::optional<FinishedPass>> Position::on_page(const wire::PartitionPage& page, const causal::Seen& row_dots) {
+  const bool is_last = page.complete_to.empty();
+  if (!pass_) {
+    lists_gaps_ = has_fragmented_actor(row_dots) || (lists_gaps_ && !is_last);
+    // A later `seen` could include writes to rows that the pass has already left behind.
+    pass_ = Pass{
+        page.replica, is_last ? causal::Seen() : since(), {{.seen = page.seen, .relayed = page.relayed}, page.held}};
+  }
+  FinishedPass& result = pass_->result;
+  if (page.replica != pass_->replica || (!is_last && page.complete_to == pass_->after) ||
+      (is_resyncing() && !page.held))
+    return fail(ErrorCode::malformed, "the other site has sent a page that does not continue its pass");
+  if (page.held && !result.held) {
+    wants_resync_ = true;
+    return fail(ErrorCode::unavailable, "the other site has reaped deletes during a pass");
+  }
+
+  if (!is_last) pass_->after = page.complete_to;
+  pass_->row_dots.join(row_dots);
+  result.offer.required.join(page.assumed);
+  result.offer.reaped.join(page.reaped);
+  if (page.held) result.held->join(*page.held);
+  if (!is_last) return std::nullopt;
+  return finish_pass();
+}
+
+FinishedPass Position::finish_pass() {
+  Pass pass = *std::exchange(pass_, std::nullopt);
+  causal::Offer& offer = pass.result.offer;
+  offer.required.join(pass.row_dots);
+  if (pass.result.held) pass.result.held->join(offer.required);
+  // These two sets cover the `since` of each read. A later page can also skip a row for a dot outside the offer, and
+  // that write may have replaced an offered one.
+  const bool is_one_page = pass.after.empty();
+  for (const causal::Seen* skipped : {&own_, &coming_})
+    offer.required.join(is_one_page ? offer.seen.intersection(*skipped) : *skipped);
+
+  coming_.join(offer.seen);
+  coming_.join(pass.row_dots);
+  wants_resync_ = false;
+  return std::move(pass.result);
+}
+
+void Position::restart() {
+  pass_.reset();
+  coming_ = {};
+  has_own_ = false;
+  lists_gaps_ = true;
+}
+
+void Position::force_resync() {
+  restart();
+  wants_resync_ = true;
+}
+
+}  // namespace starling::sites

@@ -1,0 +1,75 @@
+#include "sites/sites.hpp"
+
+#include <set>
+#include <utility>
+
+#include "sites/commands/add.hpp"
+#include "sites/commands/verify.hpp"
+#include "sites/commands/wait.hpp"
+#include "sites/pull/links.hpp"
+#include "sites/source_requests.hpp"
+
+namespace starling::sites {
+
+struct Sites::State {
+  State(feed::Feed& own_feed, std::uint64_t boot_nonce) : feed(own_feed), homes(feed, boot_nonce), links(feed, homes) {}
+
+  /// Runs a command, which gets the callback that answers its client.
+  template <class Reply>
+  void run(port::ClientToken client, const std::function<void(feed::Callback<Reply>)>& command) {
+    constexpr std::size_t commands_max = 32;
+    clients.insert(client);
+    if (clients.size() > commands_max)
+      return answer(client, port::Failure{{ErrorCode::overloaded, "the node runs too many link commands: try again"}});
+    command([this, client](Result<Reply> reply) {
+      if (!reply) return answer(client, port::Failure{reply.error()});
+      answer(client, *std::move(reply));
+    });
+  }
+
+  void answer(port::ClientToken client, port::ClientReply reply) {
+    if (clients.erase(client) > 0) feed.runner().out().answer(client, std::move(reply));
+  }
+
+  feed::Feed& feed;
+  homes::Service homes;
+  Links links;
+  std::set<port::ClientToken> clients;  ///< that wait for an answer
+};
+
+Sites::Sites(feed::Feed& feed, std::uint64_t boot_nonce) : state_(std::make_unique<State>(feed, boot_nonce)) {
+  serve_source_requests(feed);
+}
+
+Sites::~Sites() = default;
+
+void Sites::poll() { state_->links.poll(); }
+
+void Sites::on_client(port::ClientToken client, port::LinkAddRequest request) {
+  state_->run<port::LinkAddReply>(client, [&](const auto& then) { add_link(state_->feed, std::move(request), then); });
+}
+
+void Sites::on_client(port::ClientToken client, const port::LinkWaitRequest& request) {
+  state_->run<port::LinkWaitReply>(client,
+                                   [&](const auto& then) { wait_for_links(state_->feed.runner(), request, then); });
+}
+
+void Sites::on_client(port::ClientToken client, const port::LinkVerifyRequest& request) {
+  state_->run<port::LinkVerifyReply>(client,
+                                     [&](const auto& then) { verify_link(state_->feed.runner(), request, then); });
+}
+
+void Sites::on_client(port::ClientToken client, port::PromoteRequest request) {
+  state_->run<port::PromoteReply>(client, [&](const auto& then) { state_->homes.promote(std::move(request), then); });
+}
+
+void Sites::on_stop() {
+  state_->links.stop();
+  while (!state_->clients.empty())
+    state_->answer(*state_->clients.begin(),
+                   port::Failure{{ErrorCode::not_ready, "the node is stopping; repeat the command at another node"}});
+}
+
+std::vector<wire::LinkReport> Sites::reports(const port::View& view) const { return state_->links.reports(view); }
+
+}  // namespace starling::sites

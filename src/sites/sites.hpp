@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "feed/feed.hpp"
+#include "port/link_commands.hpp"
+#include "port/promotion.hpp"
+#include "wire/link_report.hpp"
+
+/// Links between clusters (docs/internals/sites.md).
+namespace starling::sites {
+
+/// Runs this node's share of its cluster's links, and the commands about them. The rules of feed::Runner apply.
+class Sites {
+ public:
+  Sites(feed::Feed& feed, std::uint64_t boot_nonce);
+  ~Sites();
+
+  /// Follows the policy and the ring, and keeps the links going. Call it about once a second while the node serves.
+  void poll();
+  void on_client(port::ClientToken client, port::LinkAddRequest request);
+  void on_client(port::ClientToken client, const port::LinkWaitRequest& request);
+  void on_client(port::ClientToken client, const port::LinkVerifyRequest& request);
+  void on_client(port::ClientToken client, port::PromoteRequest request);
+  /// Stops the links, and ends the commands that are under way.
+  void on_stop();
+
+  /// Returns a report on each link and consumer. It needs no Runner::run().
+  std::vector<wire::LinkReport> reports(const port::View& view) const;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace starling::sites

@@ -1,0 +1,101 @@
+#include "sites/source_requests.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/compression.hpp"
+#include "sites/commands/collisions.hpp"
+#include "sites/commands/digests.hpp"
+#include "sites/pull/link.hpp"
+
+namespace starling::sites {
+namespace {
+
+using OnHello = feed::Callback<wire::SiteHelloReply>;
+
+std::vector<std::string> client_addresses(const port::MembersReply& known, const ring::Ring& ring) {
+  std::set<std::string> sorted;
+  for (const port::MemberInfo& member : known.members)
+    if (member.in_ring && member.update.client != Address()) sorted.insert(to_string(member.update.client));
+  if (sorted.size() < ring.members().size()) return {};
+  std::vector<std::string> addresses(sorted.begin(), sorted.end());
+  addresses.resize(std::min(addresses.size(), ring::link_addresses_max));
+  return addresses;
+}
+
+void describe_site(feed::Feed& feed, ClusterId sink, bool with_seen, const OnHello& then) {
+  feed.runner().request<port::MembersReply>(
+      port::MembersRequest{}, [=, &feed](const Result<port::MembersReply>& known) {
+        if (!known) return then(std::unexpected(known.error()));
+        const port::View& view = feed.runner().view();
+        const ring::Consumer* consumer = view.ring.policy().sites.find_consumer(sink);
+        wire::SiteHelloReply reply{.cluster = view.ring.cluster(),
+                                   .partitions = view.ring.partitions(),
+                                   .latest_ms = view.time.latest.value_or(WallTime()).unix_ms,
+                                   .consumer = consumer != nullptr ? consumer->name : std::string(),
+                                   .members = client_addresses(*known, view.ring),
+                                   .buckets = bucket_rules_of(view.ring.policy())};
+        if (!with_seen) return then(std::move(reply));
+        survey_all(feed, [reply, then](Result<std::vector<wire::PartitionDots>> seen) mutable {
+          if (!seen) return then(std::unexpected(seen.error()));
+          reply.seen = *std::move(seen);
+          then(std::move(reply));
+        });
+      });
+}
+
+void answer_hello(feed::Feed& feed, const feed::Caller& caller, wire::SiteHello request, const OnHello& then) {
+  if (!request.subscribe) return describe_site(feed, caller.site, request.inspect, then);
+  const ring::Policy& policy = feed.runner().ring().policy();
+  const ring::Consumer* consumer = policy.sites.find_consumer(caller.site);
+  if (consumer != nullptr && caller.consumer.empty() && policy.find(consumer->user) != nullptr)
+    return then(fail(ErrorCode::denied,
+                     "the link belongs to another user of the other site: give that user's login, "
+                     "or first remove that user there with 'kvcli user remove'"));
+  const std::string user = caller.requester ? caller.requester->name : std::string();
+  const ring::SitesChange change{
+      .kind = ring::SitesChange::Kind::add_consumer, .name = user, .cluster = caller.site, .user = user};
+  const auto on_changed = [&feed, sink = caller.site, request, then](const Result<port::PolicyReply>& changed) {
+    if (!changed) return then(std::unexpected(changed.error()));
+    describe_site(feed, sink, request.inspect, then);
+  };
+  feed.runner().request<port::PolicyReply>(port::PolicyRequest{ring::policy_change(change)}, on_changed);
+}
+
+/// Asks one replica first, since a chunk never changes. The chunk is gone only if all replicas lack it.
+void read_chunk(feed::Runner& runner, const ring::Key& key, std::size_t misses,
+                const feed::Callback<wire::SiteChunkReply>& then) {
+  constexpr std::array levels{QuorumLevel::Kind::one, QuorumLevel::Kind::quorum, QuorumLevel::Kind::all};
+  if (misses == levels.size()) return then(fail(ErrorCode::not_found, "a chunk is missing at the other site"));
+  const port::GetRequest get{.key = key, .r = {levels[misses], 0}, .hidden = true};
+  runner.request<port::GetReply>(get, [&runner, key, misses, then](Result<port::GetReply> read) {
+    if (!read) return then(std::unexpected(read.error()));
+    if (read->values.empty()) return read_chunk(runner, key, misses + 1, then);
+    if (std::ranges::adjacent_find(read->values, std::not_equal_to()) != read->values.end())
+      return then(fail(ErrorCode::not_found, "a chunk has different values at the other site"));
+    if (auto compressed = compress(read->values.front()))
+      return then(wire::SiteChunkReply{*std::move(compressed), true});
+    then(wire::SiteChunkReply{std::move(read->values.front())});
+  });
+}
+
+void answer_chunk(feed::Runner& runner, const feed::Caller&, const wire::SiteChunk& request,
+                  const feed::Callback<wire::SiteChunkReply>& then) {
+  const auto key = ring::Key::from_bytes(request.key);
+  if (!key || key->kind != ring::KeyKind::chunk)
+    return then(fail(ErrorCode::invalid, "the key is not that of a chunk"));
+  read_chunk(runner, *key, 0, then);
+}
+
+}  // namespace
+
+void serve_source_requests(feed::Feed& feed) {
+  feed.serve_sites<wire::SiteHello>(std::bind_front(answer_hello, std::ref(feed)));
+  feed.serve_sites<wire::SiteChunk>(std::bind_front(answer_chunk, std::ref(feed.runner())));
+  feed.serve_sites<wire::SiteDigests>([&feed](const feed::Caller&, const wire::SiteDigests& request, auto then) {
+    read_digests(feed.runner(), request, std::move(then));
+  });
+}
+
+}  // namespace starling::sites

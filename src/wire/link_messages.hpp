@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "base/ids.hpp"
+#include "wire/site_messages.hpp"
+
+/// The requests of a link besides reads and checkpoints (docs/internals/sites.md).
+namespace starling::wire {
+
+/// A bucket whose defaults give its values another meaning than the standard ones.
+struct BucketRules {
+  Bytes bucket;
+  bool replace{};
+  std::uint64_t ttl_ms{};
+  bool atomic_items{};
+  friend auto operator<=>(const BucketRules&, const BucketRules&) = default;
+};
+
+struct SiteHelloReply {
+  ClusterId cluster;
+  std::uint32_t partitions{};
+  std::uint64_t latest_ms{};  ///< had certainly not passed at the source; 0: it has not compared its clocks yet
+  std::string consumer{};     ///< the caller's name there; empty if it is no consumer
+  std::vector<std::string> members{};  ///< some members' client addresses, sorted; empty while one is unknown
+  std::vector<BucketRules> buckets{};  ///< ascending
+  std::vector<PartitionDots> seen{};   ///< only for `inspect`: of every partition
+};
+/// Asks who the other site is. The caller need not be its consumer.
+struct SiteHello {
+  using Reply = SiteHelloReply;
+  bool inspect{};
+  bool subscribe{};  ///< makes the caller a consumer
+};
+
+struct SiteChunkReply {
+  Bytes chunk;
+  bool compressed{};  ///< it is a result of compress()
+};
+/// Reads one chunk of a large value. Fails with `not_found` if no replica has it.
+struct SiteChunk {
+  using Reply = SiteChunkReply;
+  Bytes key;  ///< ring::Key::bytes
+};
+
+/// One stored value of a plain key or item.
+struct WriteDigest {
+  ActorId actor;
+  std::uint64_t n{};
+  std::uint64_t hlc{};
+  friend bool operator==(const WriteDigest&, const WriteDigest&) = default;
+};
+/// A client's key or item that has a value, as a majority of its replicas shows it.
+struct RowDigest {
+  Bytes key;                ///< ring::Key::bytes
+  std::uint64_t content{};  ///< a hash of values and deadlines, and of a register's type and version
+  std::vector<WriteDigest> writes{};
+  friend bool operator==(const RowDigest&, const RowDigest&) = default;
+};
+
+struct SiteDigestsReply {
+  std::vector<RowDigest> rows{};  ///< in the order of ring::Key
+  Token reached{};                ///< the ranges were read up to this token
+  bool matches{};                 ///< the rows are left out, because they have the request's sum
+};
+/// Reads the first digests in some ranges of a partition. The caller need not be a consumer.
+struct SiteDigests {
+  using Reply = SiteDigestsReply;
+  PartitionId partition;
+  Bytes ranges;         ///< format::encode_ranges()
+  std::uint64_t sum{};  ///< of the caller's own digests in them
+};
+
+struct LinkProgressReply {
+  std::vector<Confirmation> partitions{};  ///< without their `seen`
+  std::string problem{};                   ///< these two as in LinkReport
+  bool refused{};
+};
+/// Asks a member of the own cluster how far it knows one direction to have come.
+struct LinkProgress {
+  using Reply = LinkProgressReply;
+  ClusterId site;
+  bool consumer{};  ///< the direction to that site; otherwise the one from it
+};
+
+/// Asks a member of the own cluster to resync those of the partitions that it pulls.
+struct LinkResync {
+  using Reply = Acknowledged;
+  ClusterId source;
+  std::vector<PartitionId> partitions;
+};
+
+}  // namespace starling::wire

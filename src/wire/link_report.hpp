@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.hpp"
+
+namespace starling::wire {
+
+/// The progress of one link or consumer in the partitions that one node reports on: those of which it is the first
+/// reachable, complete replica. Over all nodes, take the highest lag and add up the other numbers.
+struct LinkReport {
+  std::string name;
+  bool consumer{};  ///< it reads from this cluster; otherwise this cluster pulls from it
+  std::uint32_t partitions{};
+  /// All writes that are older than this have crossed. It is a second or two even if nothing is written.
+  std::uint64_t lag_ms{};
+  std::uint64_t lag_bytes{};  ///< an estimate; unknown, and so too low, while the source is unreachable
+  /// Partitions that have not been in step since this node took them on. Their lag counts from then.
+  std::uint32_t catching_up{};
+
+  // Only of a link.
+  std::uint32_t resyncing{};               ///< partitions that are being compared in full
+  std::uint64_t received_bytes{};          ///< of rows and chunks, since the node started
+  std::string problem{};                   ///< why it has made no progress for some seconds; empty if it works
+  bool refused{};                          ///< the problem needs an operator, and names the remedy
+  std::vector<Bytes> differing_buckets{};  ///< some buckets whose defaults are not those of the source
+  friend bool operator==(const LinkReport&, const LinkReport&) = default;
+};
+
+}  // namespace starling::wire
