@@ -49,7 +49,8 @@ class Coordinator {
                  port::Outbox& out);
 
   /// Replaces the key's expired values with a tombstone. A failure is left to the next sweep.
-  void remove_expired(ring::Key key, const View& view, port::Outbox& out);
+  /// Values with a deadline after `deadline_max` stay.
+  void remove_expired(ring::Key key, std::uint64_t deadline_max, const View& view, port::Outbox& out);
   const Removals& removals() const;
 
   /// A client's write from a node that is no replica of its key. One under another version

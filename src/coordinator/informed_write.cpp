@@ -173,10 +173,10 @@ Progress InformedWrite::decide(const SavedState& saved, const causal::Object& cu
     step.out.answer(std::get<port::ClientToken>(requester_), port::PutReply{});
     return Progress::finished;
   }
-  // Watches find changes by their dots, so a state that only removes values of an item gets a tombstone.
+  // Watches, links and the feed find changes by their dots, so a state that only removes values gets a tombstone.
   const auto is_new = [&](const causal::Sibling& one) { return !current.context.covers(one.dot); };
   const auto goes = [&](causal::Dot dot) { return saved.state.context.covers(dot) && !saved.state.find(dot); };
-  if (ring::is_item(write_.key.kind) && std::ranges::none_of(saved.state.siblings, is_new) &&
+  if (ring::holds_plain_values(write_.key.kind) && std::ranges::none_of(saved.state.siblings, is_new) &&
       std::ranges::any_of(causal::live_dots(current), goes)) {
     write_.tombstone = true;
     write_.hlc = HybridClock::bounded(0, step.view.time);
@@ -214,9 +214,9 @@ Progress InformedWrite::decide(Touch, const causal::Object& current, Step& step)
   return write_if(!shown.empty() || write_.repeat, step);
 }
 
-Progress InformedWrite::decide(Expiry, causal::Object& current, Step& step) {
-  const bool changes =
-      causal::remove_expired(current, step.view.time.ago(expiry_grace_ms), defaults_for(write_.key, step.view).replace);
+Progress InformedWrite::decide(Expiry expiry, causal::Object& current, Step& step) {
+  const std::uint64_t due = std::min(step.view.time.ago(expiry_grace_ms), expiry.deadline_max);
+  const bool changes = causal::remove_expired(current, due, defaults_for(write_.key, step.view).replace);
   std::erase_if(current.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
   write_.base = causal::encode(current);
   return write_if(changes, step);

@@ -28,7 +28,9 @@ struct Overwrite {};
 /// Adds a touch record for the values that have not expired.
 struct Touch {};
 /// Replaces the expired values with a tombstone, and leaves their siblings.
-struct Expiry {};
+struct Expiry {
+  std::uint64_t deadline_max{};  ///< a linked site may still extend later ones
+};
 /// Waits for the cluster's time. Only a retry reads, to find its earlier attempts.
 struct PlainPut {};
 /// Only looks for the earlier attempts of a retry.
@@ -92,7 +94,7 @@ class InformedWrite {
   Progress decide(const SavedState& saved, const causal::Object& current, Step& step);
   Progress decide(Overwrite, const causal::Object& current, Step& step);
   Progress decide(Touch, const causal::Object& current, Step& step);
-  Progress decide(Expiry, causal::Object& current, Step& step);
+  Progress decide(Expiry expiry, causal::Object& current, Step& step);
   Progress decide(PlainPut, const causal::Object&, Step& step) { return write_if(true, step); }
   Progress decide(RepeatOnly, const causal::Object& current, Step& step);
   void cover(const causal::VersionVector& replaced, const Step& step);
