@@ -168,7 +168,27 @@ class KeyWriter {
     return cluster_error(failed.front().error);
   }
 
+  /// Fails if atomic keys were left out because a linked site is their home. Call it after finish().
+  Outcome<> check_homes() const {
+    if (not_at_home_ == 0) return {};
+    return local_error(
+        fmt::format("all but {} of the atomic keys and items were restored. Restore those at their home: {}",
+                    not_at_home_, home_refusal_));
+  }
+
  private:
+  /// Acts as counted(), except that a key whose home is another site does not stop the restore.
+  std::function<void(api::Result<Fate>)> counted_if_at_home(const Completion& done, ring::KeyKind kind) {
+    return [this, done, kind](const api::Result<Fate>& fate) {
+      if (fate || fate.error().code != api::ErrorCode::not_home) return counted(done, kind)(fate);
+      {
+        const std::lock_guard lock(counting_);
+        if (not_at_home_++ == 0) home_refusal_ = fate.error().message;
+      }
+      done({});
+    };
+  }
+
   std::function<void(api::Result<Fate>)> counted(const Completion& done, ring::KeyKind kind) {
     return on_success(done, [this, done, kind](Fate fate) {
       {
@@ -211,7 +231,8 @@ class KeyWriter {
     writer_.run(saved.key, saved.key.size() + saved.value.size() + saved.receipts.size(), [&](const Completion& done) {
       RestoreRule rule = rule_;
       if (rule.mode == RestoreMode::join && origin_.foreign_id != 0) rule.mode = RestoreMode::missing;
-      restore_atomic(environment_, rule, std::move(saved), counted(done, kind), [this] { receipts_refused_ = true; });
+      restore_atomic(environment_, rule, std::move(saved), counted_if_at_home(done, kind),
+                     [this] { receipts_refused_ = true; });
     });
     return true;
   }
@@ -232,7 +253,7 @@ class KeyWriter {
     const ring::KeyKind kind = ring::classify(register_name(older));
     if (!can_hold(register_name(older))) return true;
     writer_.run(older.key, older.key.size() + older.value.size(), [&](const Completion& done) {
-      restore_atomic_deletion(environment_, rule_, std::move(older), counted(done, kind));
+      restore_atomic_deletion(environment_, rule_, std::move(older), counted_if_at_home(done, kind));
     });
     return true;
   }
@@ -254,6 +275,8 @@ class KeyWriter {
   std::unordered_set<std::uint64_t> tombstones_;  ///< hashes of the keys whose deletes are joined as they were saved
   std::mutex counting_;                           ///< a key that needs no request ends on the job's thread
   std::atomic<bool> receipts_refused_ = false;
+  std::uint64_t not_at_home_ = 0;
+  std::string home_refusal_;
   ClientCluster cluster_{environment_, chain_.front().metadata.partitions};
   /// Nodes know neither the bucket of a chunk, nor the saved settings, which are restored last.
   std::set<std::string, std::less<>> uncompressed_ = uncompressed_buckets(defaults_);
@@ -290,7 +313,8 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   }
   BackupReader reader(chain, environment.observer, options, writer.visitor());
   reader.read_all([&] { return writer.continues(); });
-  if (auto written = writer.finish(); !written || !reader.damaged()) return written;
+  if (auto written = writer.finish(); !written) return written;
+  if (!reader.damaged()) return writer.check_homes();
   return local_error(fmt::format(
       "{} {}restored, but not all: the backup is {}", count_keys_and_items(counts.restored(), counts.items.restored()),
       options.dry_run ? "would be " : "", chain.front().metadata.finished() ? "damaged" : "unfinished"));
