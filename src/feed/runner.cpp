@@ -179,10 +179,24 @@ void Runner::poll() {
 // --- Other sites ---
 
 void Runner::start_call(port::SiteRoute route, ClusterId source, const wire::SiteMessage& request, OnMessage then) {
-  const port::Ticket ticket = tickets_.next();
   route.endpoint.cluster = source;
+  const DeltaSender::Series series{source, request.index(), route.wait > Duration()};
+  Bytes full = wire::encode_site_message({ring().cluster(), source}, request);
+  Bytes shortened = deltas_.shorten(series, full);
+  const OnMessage finish = [this, series, full, then = std::move(then)](Result<wire::SiteMessage> reply) {
+    if (reply) deltas_.on_answered(series, full);
+    then(std::move(reply));
+  };
+  send_call(route, std::move(shortened), [this, route, full, finish](Result<wire::SiteMessage> reply) {
+    if (!reply && reply.error().code == unknown_base) return send_call(route, full, finish);
+    finish(std::move(reply));
+  });
+}
+
+void Runner::send_call(port::SiteRoute route, Bytes payload, OnMessage then) {
+  const port::Ticket ticket = tickets_.next();
   calls_.emplace(ticket, std::move(then));
-  out().add(port::SiteCall{ticket, std::move(route), wire::encode_site_message({ring().cluster(), source}, request)});
+  out().add(port::SiteCall{ticket, std::move(route), std::move(payload)});
 }
 
 void Runner::on_answer(port::SiteAnswer answer) {

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "feed/callback.hpp"
+#include "feed/request_delta.hpp"
 #include "flow/timeout.hpp"
 #include "port/step.hpp"
 #include "wire/site_codec.hpp"
@@ -88,6 +89,7 @@ class Runner {
   void start_request(port::ClientRequest request, Callback<port::ClientReply> then);
   void start_ask(NodeId node, wire::SiteMessage request, OnMessage then, Duration wait);
   void start_call(port::SiteRoute route, ClusterId source, const wire::SiteMessage& request, OnMessage then);
+  void send_call(port::SiteRoute route, Bytes payload, OnMessage then);
   void answer_soon(OnMessage then, Result<wire::SiteMessage> reply);
   void fail_questions(const std::function<bool(Question&)>& has_failed, const char* why);
 
@@ -105,6 +107,7 @@ class Runner {
   std::map<port::ClientToken, Callback<port::ClientReply>> requests_;
   std::map<wire::RequestId, Question> questions_;
   std::map<port::Ticket, OnMessage> calls_;
+  DeltaSender deltas_;
 };
 
 }  // namespace starling::feed

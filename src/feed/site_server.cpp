@@ -61,7 +61,9 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
   unanswered_.insert(client);
   if (unanswered_.size() > site_requests_max)
     return answer(client, fail(ErrorCode::overloaded, "the node serves too many requests of links: try again"));
-  auto decoded = wire::decode_site_message(request.payload);
+  const auto payload = deltas_.expand(request.payload);
+  if (!payload) return answer(client, std::unexpected(payload.error()));
+  auto decoded = wire::decode_site_message(*payload);
   if (!decoded) return answer(client, std::unexpected(decoded.error()));
   const auto caller = identify_caller(runner_.ring(), *decoded, request.requester);
   if (!caller) return answer(client, std::unexpected(caller.error()));

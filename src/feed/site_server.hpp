@@ -37,6 +37,7 @@ class SiteServer {
   void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply);
 
   Runner& runner_;
+  DeltaReceiver deltas_;
   Handlers<const Caller&> handlers_;
   std::set<port::ClientToken> unanswered_;
 };
