@@ -1,0 +1,84 @@
+#pragma once
+
+#include <doctest/doctest.h>
+
+#include "format/large/chunks.hpp"
+#include "format/large/content.hpp"
+#include "sites_scene.hpp"
+
+namespace starling::sim {
+
+/// Sites with 160 ms between them, whose data is written without a history.
+struct PullScene : SitesScene {
+  explicit PullScene(std::uint32_t partitions = 16, std::size_t count = 2) : SitesScene(count, site_with(partitions)) {
+    wan().round_trip = 160ms;
+  }
+
+  static WorldConfig site_with(std::uint32_t partitions) {
+    WorldConfig config;
+    config.node.partitions = partitions;
+    return config;
+  }
+  static ring::Key named(std::size_t number) { return ring::Key::make("b", "key " + std::to_string(number)).value(); }
+
+  Bytes noise(std::size_t size) {
+    Bytes bytes(size, '\0');
+    for (char& byte : bytes) byte = static_cast<char>(random.nonzero());
+    return bytes;
+  }
+
+  void write(SiteIndex at, const ring::Key& key, Bytes value) {
+    const bool is_clients = key.kind == ring::KeyKind::client;
+    REQUIRE(
+        request<port::PutReply>(at, port::PutRequest{.key = key, .value = std::move(value), .replace = is_clients}));
+  }
+  /// Writes the keys from `first` on, twenty at a time.
+  void fill(SiteIndex at, std::size_t count, std::size_t size, std::size_t first = 0) {
+    std::size_t done = 0;
+    for (std::size_t i = 0; i < count; ++i) {
+      ask(at, port::PutRequest{.key = named(first + i), .value = noise(size)},
+          [&](const auto& reply) { done += reply ? 1 : 0; });
+      REQUIRE(run_until([&] { return done + 20 > i; }, 10s));
+    }
+    REQUIRE(run_until([&] { return done == count; }, 10s));
+  }
+  /// Writes the chunks and the manifest of a large value.
+  format::large::Manifest write_large(SiteIndex at, const ring::Key& key, std::uint64_t chunks) {
+    const format::large::Manifest value{{{1}, random.nonzero()}, chunks * ring::chunk_bytes, ring::chunk_bytes};
+    for (std::uint64_t i = 0; i < chunks; ++i)
+      write(at, format::large::key_of_chunk(value.upload, i), noise(ring::chunk_bytes));
+    write(at, key, format::large::wrap({value}));
+    return value;
+  }
+
+  std::vector<Bytes> values(SiteIndex at, const ring::Key& key) {
+    return request<port::GetReply>(at, port::GetRequest{key}).value().values;
+  }
+  /// Copies a key with its dots, as a restore does.
+  void restore(Route route, const ring::Key& from, const ring::Key& to) {
+    const auto saved = request<port::BackupReply>(route.from, port::BackupGetRequest{from}).value();
+    REQUIRE(request<port::PutReply>(route.to, port::RestoreRequest{to, saved.items.at(0).states.at(0)}));
+  }
+
+  /// Runs `link verify` at site 1, and adds up its parts.
+  port::LinkVerifyReply verify() {
+    port::LinkVerifyReply all;
+    do {
+      const auto part = request<port::LinkVerifyReply>(1, port::LinkVerifyRequest{"site0", all.cursor});
+      REQUIRE_MESSAGE(part, part.error().message);
+      all.keys += part->keys;
+      all.in_flight += part->in_flight;
+      all.differing += part->differing;
+      all.differences.insert(all.differences.end(), part->differences.begin(), part->differences.end());
+      all.cursor = part->cursor;
+    } while (!all.cursor.empty());
+    return all;
+  }
+
+  std::uint64_t rows_pulled(SiteIndex at) { return noticed(at, port::NoticeKind::link_rows); }
+  std::uint64_t bytes_both_ways() { return wan().bytes_sent({0, 1}) + wan().bytes_sent({1, 0}); }
+
+  Random random{1};
+};
+
+}  // namespace starling::sim

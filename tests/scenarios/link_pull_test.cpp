@@ -1,0 +1,211 @@
+#include <algorithm>
+
+#include "format/large/entry.hpp"
+#include "link_pull_scene.hpp"
+
+namespace starling::sim {
+namespace {
+
+TEST_CASE("a write crosses a long link within half a second, once, and with few further bytes") {
+  constexpr std::size_t writes = 2000;
+  PullScene scene(256);
+  scene.fill(0, 1500, 10, writes);  // so that the partitions have their actors
+  scene.fill(1, 1500, 10, 2 * writes);
+  scene.link_all();
+  const std::uint64_t bytes_before = scene.bytes_both_ways();
+  const std::uint64_t rows_before = scene.rows_pulled(0) + scene.rows_pulled(1);
+
+  std::size_t visible = 0;
+  for (std::size_t i = 0; i < writes; ++i) {
+    const SiteIndex at = i % 2;
+    scene.ask(at, port::PutRequest{.key = scene.named(i), .value = scene.noise(1024)}, [](const auto&) {});
+    scene.agenda().after(500ms, [&, at, i] {
+      scene.ask(1 - at, port::GetRequest{scene.named(i)},
+                [&](const auto& reply) { visible += std::get<port::GetReply>(reply.value()).values.size(); });
+    });
+    scene.run_for(2ms);
+  }
+  scene.run_for(700ms);
+  CHECK(visible >= writes * 99 / 100);
+  CHECK(scene.bytes_both_ways() - bytes_before < writes * 1024 * 13 / 10);
+  scene.run_for(15s);
+  CHECK(scene.rows_pulled(0) + scene.rows_pulled(1) - rows_before == writes);
+}
+
+TEST_CASE("among three sites a write reaches each once, and takes a detour around a cut") {
+  PullScene scene(16, 3);
+  scene.link_all();
+  scene.fill(0, 500, 100);
+  scene.wait_all();
+  CHECK(scene.rows_pulled(0) + scene.rows_pulled(1) + scene.rows_pulled(2) <= 1050);
+
+  scene.cut({0, 2});
+  scene.write(0, scene.named(500), "detour");
+  REQUIRE(scene.wait({0, 1}));
+  scene.run_for(15s);
+  CHECK(scene.values(2, scene.named(500)) == std::vector<Bytes>{"detour"});
+}
+
+TEST_CASE("catching up fills the link") {
+  struct Case {
+    std::uint32_t partitions;
+    std::uint64_t rate;  ///< in bytes per second
+    std::size_t value_bytes;
+  };
+  for (const Case one : {Case{64, 125'000, 1024}, Case{64, 6'000'000, 16'384}, Case{1, 1'000'000, 4096}}) {
+    CAPTURE(one.rate);
+    const std::size_t rows = 10 * one.rate / one.value_bytes;
+    PullScene scene(one.partitions);
+    scene.fill(0, rows, one.value_bytes);
+    scene.wan().ways().limit(0, 1, one.rate);
+    scene.wan().ways().limit(1, 0, one.rate);
+    REQUIRE(scene.link({0, 1}));
+    const Instant began = scene.now();
+    REQUIRE(scene.run_until([&] { return scene.rows_pulled(1) >= rows; }, 60s));
+    CHECK((scene.now() - began) / 1ms < 10'000 / 0.7);
+    REQUIRE(scene.wait({0, 1}));
+    CHECK(scene.rows_pulled(1) == rows);
+    CHECK(scene.noticed(1, port::NoticeKind::link_failed) == 0);
+  }
+}
+
+TEST_CASE("a catch-up resumes after a cut and after the loss of a node at either site") {
+  PullScene scene(4);
+  scene.fill(0, 6000, 512);
+  scene.wan().ways().limit(0, 1, 200'000);
+  REQUIRE(scene.link({0, 1}));
+  scene.run_for(4s);
+  scene.cut({0, 1});
+  scene.run_for(20s);
+  scene.mend({0, 1});
+  scene.run_for(6s);
+  scene.world(0).host(0).kill();
+  scene.run_for(3s);
+  scene.world(1).host(0).kill();
+  REQUIRE(scene.wait({0, 1}));
+  CHECK(scene.rows_pulled(1) < 6600);
+  const port::LinkVerifyReply compared = scene.verify();
+  CHECK(compared.keys == 6000);
+  CHECK(compared.differing == 0);
+}
+
+TEST_CASE("restored sites exchange only what they lack, and then fall quiet") {
+  PullScene scene(1, 3);
+  scene.fill(2, 3000, 100);
+  for (std::size_t i = 0; i < 3000; ++i) {
+    if (i % 2 == 0) scene.restore({2, 0}, scene.named(i), scene.named(i));
+    if (i % 3 == 0) scene.restore({2, 1}, scene.named(i), scene.named(i));
+  }
+  REQUIRE(scene.link({0, 1}));
+  REQUIRE(scene.wait({0, 1}));
+  const std::uint64_t before = scene.bytes_both_ways();
+  scene.run_for(10s);
+  CHECK(scene.rows_pulled(1) == 1000);
+  CHECK(scene.bytes_both_ways() - before < 15'000);
+}
+
+TEST_CASE_FIXTURE(PullScene, "a large value appears whole, holds up no other row, and its chunks cross once") {
+  REQUIRE(link({0, 1}));
+  wan().ways().limit(0, 1, 1'000'000);
+  const auto value = write_large(0, named(0), 40);
+  fill(0, 50, 10, 1);
+  run_for(4s);
+  CHECK(values(1, named(0)).empty());
+  for (std::size_t i = 1; i <= 50; ++i) CHECK(values(1, named(i)).size() == 1);
+
+  SUBCASE("undisturbed") {
+    run_for(10s);
+    CHECK(values(1, named(0)).size() == 1);
+  }
+  SUBCASE("across a restart of the sink") {
+    kill(1);
+    world(1).start_all();
+    run_for(5s);
+  }
+  REQUIRE(wait({0, 1}));
+  CHECK(wan().bytes_sent({0, 1}) < value.bytes * 12 / 10);
+  for (std::uint64_t i = 0; i < 40; ++i) {
+    const ring::Key chunk = format::large::key_of_chunk(value.upload, i);
+    CHECK(values(1, chunk) == values(0, chunk));
+  }
+  CHECK(format::large::join_entries(values(1, format::large::key_of_entry(value.upload))).value().is_final());
+}
+
+TEST_CASE_FIXTURE(PullScene, "of a large value that is overwritten faster than it crosses, some versions are skipped") {
+  REQUIRE(link({0, 1}));
+  wan().ways().limit(0, 1, 100'000);
+  for (int i = 0; i < 8; ++i) {
+    write_large(0, named(0), 4);
+    run_for(1s);
+  }
+  REQUIRE(wait({0, 1}));
+  CHECK(values(1, named(0)) == values(0, named(0)));
+  CHECK(noticed(1, port::NoticeKind::link_chunks_copied) <= 12);
+}
+
+TEST_CASE_FIXTURE(PullScene, "a chunk that the source has lost is reported until its key is written again") {
+  const auto value = write_large(0, named(0), 2);
+  const port::PutRequest loss{.key = format::large::key_of_chunk(value.upload, 1), .tombstone = true};
+  REQUIRE(request<port::PutReply>(0, loss));
+  REQUIRE(link({0, 1}));
+  run_for(20s);
+  fill(0, 50, 10, 1);
+  const auto waited = request<port::LinkWaitReply>(1, port::LinkWaitRequest{}).value();
+  CHECK(waited.pending.at(0).problem.contains("'key 0' in bucket 'b'"));
+  CHECK(verify().differing == 1);
+
+  write(0, named(0), "small");
+  CHECK(wait({0, 1}));
+}
+
+TEST_CASE_FIXTURE(PullScene, "verify names the keys that differ") {
+  fill(0, 3, 10);
+  REQUIRE(link({0, 1}));
+  REQUIRE(wait({0, 1}));
+  write(1, named(0), "changed");
+  REQUIRE(request<port::PutReply>(1, port::PutRequest{.key = named(1), .tombstone = true}));
+  write(1, named(3), "added");
+
+  using enum port::LinkVerifyReply::Difference::Kind;
+  const auto found = verify().differences;
+  REQUIRE(found.size() == 3);
+  CHECK((found[0].key == named(0).bytes && found[0].kind == unequal));
+  CHECK((found[1].key == named(1).bytes && found[1].kind == only_there));
+  CHECK((found[2].key == named(3).bytes && found[2].kind == only_here));
+  CHECK(request<port::LinkVerifyReply>(1, port::LinkVerifyRequest{.cursor = "xx"}).error().code == ErrorCode::invalid);
+  CHECK(request<port::LinkWaitReply>(1, port::LinkWaitRequest{.cursor = "xx"}).error().code == ErrorCode::invalid);
+}
+
+TEST_CASE_FIXTURE(PullScene, "verify reports nothing while both sites write and delete") {
+  link_all();
+  std::function<void()> keep_writing = [&] {
+    port::PutRequest change{.key = named(random.nonzero() % 200), .tombstone = random.nonzero() % 2 == 0};
+    if (!change.tombstone) change.value = noise(8);
+    ask(random.nonzero() % 2, change, [](const auto&) {});
+    agenda().after(10ms, keep_writing);
+  };
+  keep_writing();
+  std::uint64_t in_flight = 0;
+  for (int i = 0; i < 5; ++i) {
+    run_for(1s);
+    const port::LinkVerifyReply compared = verify();
+    CHECK(compared.differing == 0);
+    in_flight += compared.in_flight;
+  }
+  CHECK(in_flight > 0);
+}
+
+TEST_CASE("clusters that cannot be linked are refused with the reason, and stay unchanged") {
+  PullScene scene(1);
+  scene.add_site(scene.site_with(2));
+  CHECK(scene.link({0, 2}).error().message.contains("it has 1 partitions, and this cluster has 2"));
+
+  scene.write(0, scene.named(0), "one write");
+  scene.restore({0, 1}, scene.named(0), scene.named(1));
+  CHECK(scene.link({0, 1}).error().message.contains("different writes with the same id"));
+  for (const SiteIndex at : {0, 1, 2})
+    CHECK(scene.request<port::LinkWaitReply>(at, port::LinkWaitRequest{}).error().code == ErrorCode::not_found);
+}
+
+}  // namespace
+}  // namespace starling::sim
