@@ -38,12 +38,11 @@ ring::Key keep_lowest(std::vector<const ring::Key*>& keys, std::size_t count) {
   return *keys.back();
 }
 
-causal::Seen seen_to_send(const ChangeSearch::Partition& partition, bool resyncs) {
+causal::Seen seen_to_send(const ChangeSearch::Partition& partition, bool walks) {
   causal::Seen sent;
   for (const auto& [actor, dots] : partition.seen.actors()) {
     const causal::DotSet* theirs = partition.since.find(actor);
-    const bool is_needed =
-        partition.keys.after.bytes.empty() && (resyncs || theirs == nullptr || !theirs->covers(dots));
+    const bool is_needed = partition.keys.after.bytes.empty() && (walks || theirs == nullptr || !theirs->covers(dots));
     if (is_needed || dots.gaps().count <= repeated_gaps_max)
       sent.join(actor, dots);
     else
@@ -59,14 +58,19 @@ causal::Seen imported_dots(const ChangeSearch::Partition& partition) {
   return imported;
 }
 
-/// Extrapolates from a page's share of the tokens.
-std::uint64_t bytes_after(const RemainingKeys& keys, const ring::Key& complete_to, std::size_t page_bytes) {
-  constexpr double pages_max = 1e6;
+/// Extrapolates from a page's share of the tokens. A collection crowds into few of them, so the unread dots set a
+/// limit.
+std::uint64_t rows_after(const ChangeSearch::Partition& partition, const ring::Key& complete_to,
+                         std::size_t page_rows) {
   if (complete_to.bytes.empty()) return 0;
+  const RemainingKeys& keys = partition.keys;
   const Token start = keys.after.bytes.empty() ? keys.first : keys.after.token;
   const double passed = static_cast<double>(complete_to.token.value - start.value) + 1;
   const double pages = static_cast<double>(keys.last.value - complete_to.token.value) / passed;
-  return static_cast<std::uint64_t>(std::min(pages, pages_max) * static_cast<double>(page_bytes));
+  std::uint64_t unread = 0;
+  for (const auto& [actor, dots] : partition.seen.actors())
+    unread += dots.max() - std::min(dots.max(), partition.since.base()[actor]);
+  return static_cast<std::uint64_t>(std::min(pages * static_cast<double>(page_rows), static_cast<double>(unread)));
 }
 
 bool selects(const FindChanged& command, const ring::Key& key) {
@@ -116,13 +120,14 @@ Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const
 
   causal::Seen known = partition.since;
   known.join(page.assumed);
-  page.seen = seen_to_send(partition, resync);
+  page.seen = seen_to_send(partition, walks);
   if (partition.keys.after.bytes.empty()) page.relayed = imported_dots(partition).without(known);
 
   const std::size_t bytes_before = bytes_;
   auto complete_to = walks ? walk_rows(partition, command.bytes_max, page)
                            : read_keys(std::move(keys), known, command.bytes_max, page);
-  if (complete_to && *complete_to) page.bytes_left = bytes_after(partition.keys, **complete_to, bytes_ - bytes_before);
+  if (const std::size_t rows = page.rows.size(); complete_to && *complete_to && rows > 0)
+    page.bytes_left = rows_after(partition, **complete_to, rows) * ((bytes_ - bytes_before) / rows);
   return page_up_to(std::move(complete_to), std::move(page));
 }
 

@@ -1,9 +1,12 @@
 // The commands with which a link writes to a shard (docs/internals/repair.md#dots-of-other-sites).
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "base/printable.hpp"
 #include "causal/codec.hpp"
 #include "storage/change_search.hpp"
 #include "storage/shard.hpp"
@@ -21,6 +24,13 @@ Result<causal::Object> decode_linked_row(const UnseenRow& row, const causal::Ver
   auto object = causal::decode_stored_object(row.object);
   if (object) object->context.join(base);
   return object;
+}
+
+Error naming(const ring::Key& key, Error error) {
+  if (error.code == ErrorCode::too_many_siblings)
+    error.message =
+        fmt::format("key '{}' in the bucket '{}': {}", printable(key.key()), printable(key.bucket()), error.message);
+  return error;
 }
 
 }  // namespace
@@ -54,7 +64,7 @@ Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page
     auto merged = merge(page.partition, row.key, *std::move(object), Incoming::of_many);
     if (!merged) return std::unexpected(std::move(merged.error()));
     if (!*merged)
-      all = std::unexpected(std::move(merged->error()));
+      all = std::unexpected(naming(row.key, std::move(merged->error())));
     else if ((*merged)->changed && ring::is_item(row.key.kind))
       changed_items.push_back(row.key.bytes);
   }
