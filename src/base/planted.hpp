@@ -204,6 +204,28 @@ enum class Bug : std::uint8_t {
   replies_not_limited,
   small_reads_not_limited,
   round_sent_twice,
+
+  // linked sites
+  tombstones_not_sent,
+  offer_adopted_early,
+  offer_unverifies,
+  delivered_early,
+  reaped_before_confirmed,
+  expired_before_delivered,
+  resync_skipped,
+  resync_deletes_unseen,
+  earlier_overwrite_wins,
+  manifest_before_chunks,
+  actors_kept_unvouched,
+  copy_site_writes,
+  late_copy_applied,
+  copy_keeps_extras,
+  promoted_without_catch_up,
+  version_ignores_term,
+
+  // change feed
+  feed_skips_unread,
+  feed_ignores_reaping,
 };
 
 #ifdef STARLING_PLANTED_BUGS

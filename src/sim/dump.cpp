@@ -47,7 +47,7 @@ class Dumping {
     if (!answer) return report_unread(number, host, answer.error());
     causal::Object& object = std::get<storage::GetAnswer>(*answer).object;
     if (auto valid = causal::decompress_values(object); !valid) return report_unread(number, host, valid.error());
-    dump_.holdings.push_back({host, number, std::move(object)});
+    dump_.holdings.push_back({host, number, std::move(object), world_.config().site});
   }
 
   void report_unread(std::size_t number, HostIndex host, const Error& why) {

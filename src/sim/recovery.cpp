@@ -32,9 +32,13 @@ bool has_lost_joiner(World& world) {
 Recovery::Recovery(World& world, Clients& clients, const History& history, const RecoveryConfig& config)
     : world_(world), clients_(clients), history_(history), config_(config) {}
 
+bool Recovery::reunite() {
+  if ((config_.ring_changes || has_lost_joiner(world_)) && !settle()) return false;
+  return is_reunited_ = find_each_other();
+}
+
 Dump Recovery::run() {
-  if ((config_.ring_changes || has_lost_joiner(world_)) && !settle()) return {};
-  if (!find_each_other()) return {};
+  if (!is_reunited_ && !reunite()) return {};
   if (config_.convergence != Convergence::by_itself && !read_everything()) return {};
   // Where they do not converge, the difference is what has to be told: no write must hide it.
   if (converge()) {

@@ -25,7 +25,9 @@ class Recovery {
  public:
   Recovery(World& world, Clients& clients, const History& history, const RecoveryConfig& config);
 
-  /// What every replica holds in the end; nothing if it did not come so far.
+  /// Ends the ring changes, and waits until the nodes have found each other. Returns whether they have.
+  bool reunite();
+  /// Reunites them if need be. What every replica holds in the end; nothing if it did not come so far.
   Dump run();
   /// Of liveness.
   const std::vector<Violation>& violations() const { return violations_; }
@@ -49,6 +51,7 @@ class Recovery {
   const History& history_;
   RecoveryConfig config_;
   std::vector<Violation> violations_;
+  bool is_reunited_{};
   bool has_resolved_rings_{};
 };
 

@@ -80,6 +80,13 @@ Workload Setting::draw_workload(Random& random) const {
   load.settled_percent = std::max(load.settled_percent, loyal_percent);
   if (ring_changes) load.keys = std::max<std::size_t>(load.keys, *node.partitions);
   if (ring_changes) load.large_per_mille = 0;  // its transfers are made for keys of a hundred bytes
+  if (shared_keys) {
+    load.keys = shared_keys->keys;
+    load.counters = shared_keys->counters;
+    load.moves_on = shared_keys->moves_on;
+    load.large_per_mille = 0;
+    load.think_max = std::max<Duration>(3 * load.think_max, 300ms);
+  }
   return load;
 }
 

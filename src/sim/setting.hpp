@@ -45,6 +45,8 @@ struct Setting {
   Duration goes_on{};  ///< for so long after the last fault clients do
   node::Config node;
   std::uint32_t loyal_percent = 0;  ///< of the clients
+  bool rolls_back{};                ///< as a whole, so no single node loses state, and the users do not change
+  std::optional<Workload> shared_keys{};  ///< of linked sites, whose clients use the keys of this workload
 
  private:
   void draw_changes(Random& random);

@@ -34,12 +34,15 @@ struct TrialConfig {
   std::uint32_t replicas = 3;
   bool machines{};  ///< machines of several nodes fail, stop, join and leave as a whole
   bool http{};      ///< FetchClients work too; implies `data_model`
+  bool feed{};      ///< a FeedReader works too
+  bool sites{};     ///< two or three linked clusters (sites_setting.hpp)
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the
   /// same either way.
   std::optional<std::set<std::size_t>> only;
   /// Everything is put right after so long already. What comes before is the same.
   std::optional<Duration> stop_after;
   bool keeps_log{};
+  std::optional<std::size_t> followed_key{};  ///< the log also shows each change of its rows
 };
 
 struct TrialResult {

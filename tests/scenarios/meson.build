@@ -14,10 +14,12 @@ test('scenarios', scenarios, suite: ['scenarios', 'deep', 'long'], timeout: 1800
 subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_scenario', 'exclusion_scenario', 'expiry_scenario',
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
-  'idempotency_scenario', 'events_scenario', 'reconcile_scenario', 'zones_scenario']
+  'idempotency_scenario', 'events_scenario', 'homes_scenario', 'reconcile_scenario', 'zones_scenario', 'falsified_sites',
+  'feed_scenario', 'link_status']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',
+  'histories/site_histories.cpp',
   'histories/overload_histories.cpp', 'histories/retry_histories.cpp', 'histories/ring_histories.cpp', 'histories/unsynced_histories.cpp')
 foreach subject : subjects
   sources += files(subject + '_test.cpp')
@@ -37,6 +39,7 @@ foreach replicas : ['3', '5']
 endforeach
 
 test('fetch loops', kvsim, args: ['--seeds', '20', '--http'], suite: ['scenarios', 'deep'], timeout: 600)
+test('feed readers', kvsim, args: ['--seeds', '10', '--feed', '--data-model'], suite: ['scenarios', 'deep'], timeout: 600)
 test('machines', kvsim, args: ['--seeds', '6', '--machines', '--ring-changes', 'always'], suite: ['scenarios', 'deep'], timeout: 600)
 test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: ['scenarios', 'deep'], timeout: 600)
 test('scaling', kvsim, args: ['--seeds', '40', '--scaling'], suite: ['scenarios', 'deep'], timeout: 600)

@@ -39,6 +39,18 @@ constexpr Bound bounds[] = {
     {"queries", 5'000, 0.2},
     {"watches", 2'000, 0.2},
 };
+constexpr Bound site_bounds[] = {
+    {"crossing", 10'000, 0.2}, {"sites agree", 500, 0}, {"later wins", 500, 0.5}, {"homes", 3'000, 15},
+    {"copies", 1'000, 0.5},    {"fencing", 10, 0},      {"expiry", 3'000, 0.5},   {"no lost row", 20'000, 0},
+};
+
+void check_bound(Coverage& coverage, const Bound& bound) {
+  const Coverage::Count& count = coverage.rules[bound.rule];
+  INFO(std::string(bound.rule));
+  CHECK(count.judged >= bound.judged_min);
+  const double excused = 100.0 * static_cast<double>(count.all() - count.judged) / static_cast<double>(count.all());
+  CHECK(excused <= bound.excused_percent_max);
+}
 
 }  // namespace
 
@@ -59,15 +71,25 @@ TEST_CASE("clusters of every size keep their promises under whatever 230 seeds b
   }
   MESSAGE("\n" << coverage.text());
   CHECK(coverage.rules.size() == std::size(bounds));
-  for (const Bound& bound : bounds) {
-    const Coverage::Count& count = coverage.rules[bound.rule];
-    INFO(std::string(bound.rule));
-    CHECK(count.judged >= bound.judged_min);
-    const double excused = 100.0 * static_cast<double>(count.all() - count.judged) / static_cast<double>(count.all());
-    CHECK(excused <= bound.excused_percent_max);
-  }
+  for (const Bound& bound : bounds) check_bound(coverage, bound);
   CHECK_MESSAGE(restored > 1000, "hardly any state of a backup was given back");
   CHECK_MESSAGE(resyncs > 10, "hardly any member returned from an exclusion");
+}
+
+TEST_CASE("linked sites keep their promises, and each of their rules and faults is used") {
+  Coverage coverage;
+  std::set<FaultKind> kinds;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    const TrialResult result = run_trial({.seed = seed, .sites = true});
+    coverage.add(result.coverage);
+    for (const auto& [kind, count] : result.faults_by_kind)
+      if (kind >= FaultKind::site_cut) kinds.insert(kind);
+    for (const auto& violation : result.violations)
+      FAIL_CHECK(violation.rule << ": " << violation.what << "; replay it with: kvsim --sites --seed " << seed);
+  }
+  MESSAGE("\n" << coverage.text());
+  CHECK(kinds.size() == static_cast<std::size_t>(FaultKind::promotion) + 1 - fault_kinds);
+  for (const Bound& bound : site_bounds) check_bound(coverage, bound);
 }
 
 TEST_CASE("a seed is the same run each time, and another seed is another") {

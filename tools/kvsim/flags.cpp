@@ -71,6 +71,10 @@ void add_what(CLI::App& app, Plan& plan) {
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--machines", plan.machines, "Run 6 to 9 nodes on 3 or 4 machines, which also fail and join as a whole")
       ->excludes("--pressure", "--all-options", "--scaling");
+  app.add_flag("--feed", plan.feed, "Add a reader that keeps a copy of the cluster by its change feed")
+      ->excludes("--pressure", "--all-options", "--scaling");
+  app.add_flag("--sites", plan.sites, "Run two or three linked clusters, with faults within and between them")
+      ->excludes("--pressure", "--all-options", "--scaling", "--maintenance", "--machines", "--http");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")
@@ -106,6 +110,9 @@ std::unique_ptr<CLI::App> program_flags(Plan& plan) {
   app->add_flag("--json", plan.json, "One JSON object for each seed, and one for all");
   app->add_flag("--log", plan.log, "Print what the nodes log, before a seed's result")
       ->excludes("--json", "--minimize");
+  app->add_option("--follow", plan.followed_key, "Also log each change of this key's row on any disk")
+      ->needs("--log")
+      ->option_text("KEY");
   auto* scale =
       app->add_option("--scale", plan.scale, "Measure founding, idling, a join and a crash with this many nodes")
           ->check(CLI::Range(std::size_t{3}, std::size_t{ring::members_max - 1}))

@@ -49,11 +49,15 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
                           .replicas = replicas,
                           .machines = machines,
                           .http = http,
+                          .feed = feed,
+                          .sites = sites,
                           .only = only,
                           .stop_after = stop_after,
-                          .keeps_log = log};
+                          .keeps_log = log,
+                          .followed_key = followed_key};
   if (all_options) draw_options(config);
   if (all_options) config.http = config.data_model && Random(~of_seed * 113).chance(1, 3);
+  if (all_options) config.feed = config.data_model && Random(~of_seed * 157).chance(1, 3);
   if (all_options && collections) {
     config.collections = collections;
     config.pressure = false;  // such a run has clients of its own
@@ -73,6 +77,8 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.lost_state) command += " --lost-state";
   if (trial.maintenance) command += " --maintenance";
   if (trial.machines) command += " --machines";
+  if (trial.sites) command += " --sites";
+  if (trial.feed) command += " --feed";
   if (trial.http) command += " --http";
   if (trial.pressure) command += " --pressure";
   if (trial.scaling) command += " --scaling";

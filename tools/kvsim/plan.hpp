@@ -31,6 +31,8 @@ struct Plan {
   bool pressure{};
   bool scaling{};
   bool machines{};
+  bool feed{};
+  bool sites{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;
   bool all_options{};  ///< each seed draws the options above
@@ -38,6 +40,7 @@ struct Plan {
   bool list_mutants{};
   bool json{};
   bool log{};
+  std::optional<std::size_t> followed_key;
 
   sim::TrialConfig trial(std::uint64_t of_seed) const;
   bool has(std::uint64_t some_seed) const { return some_seed - seed < seeds; }

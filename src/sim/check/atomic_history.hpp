@@ -38,6 +38,7 @@ struct AtomicOp {
   AtomicAnswer answer{};                           ///< valid if done
   bool listed{};                                   ///< of a get: it is one key of a listing
   std::optional<std::uint64_t> watched_version{};  ///< of a get: it waits briefly for another
+  SiteIndex site{};
 
   Instant began() const { return attempts.front().began; }
   Instant ended() const { return attempts.back().ended; }

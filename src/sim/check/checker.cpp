@@ -10,6 +10,7 @@
 #include "sim/check/end_rules.hpp"
 #include "sim/check/key_history.hpp"
 #include "sim/check/read_rules.hpp"
+#include "sim/check/site_rules.hpp"
 #include "sim/check/writes_in_doubt.hpp"
 
 namespace starling::sim {
@@ -22,10 +23,14 @@ void check_dots(const std::vector<Holding>& holdings, Verdict& verdict) {
   for (const Holding& holding : holdings) {
     for (const causal::Sibling& sibling : holding.object.siblings) {
       const auto [first, fresh] = named.try_emplace(sibling.dot, &holding, &sibling);
-      if (fresh || (first->second.first->key == holding.key && *first->second.second == sibling)) continue;
+      const auto [other, known] = first->second;
+      // A site marks its retry records by itself.
+      const bool is_same = *known == sibling || (other->site != holding.site && known->tombstone && sibling.tombstone);
+      if (fresh || (other->key == holding.key && is_same)) continue;
       verdict.report("no dot twice", holding.key,
-                     fmt::format("dot {} of actor {} is one write on n{} and another on n{}", sibling.dot.n,
-                                 to_string(sibling.dot.actor), first->second.first->host, holding.host));
+                     fmt::format("dot {} of actor {} is one write on {} and another on {}", sibling.dot.n,
+                                 to_string(sibling.dot.actor), host_label(other->site, other->host),
+                                 host_label(holding.site, holding.host)));
     }
   }
 }
@@ -43,11 +48,13 @@ void check(const History& history, const Ending& ending, Verdict& verdict) {
     bound_writes_in_doubt(of_key);
     check_ending(of_key, held[key], ending.at, verdict);
     check_reads(of_key, verdict);
+    check_later_wins(of_key, verdict);
     held[key] = without_expired(of_key, std::move(held[key]), ending.at);
   }
   std::vector<Holding> at_rest;
   for (auto& [key, holdings] : held) std::ranges::move(holdings, std::back_inserter(at_rest));
   check_convergence(at_rest, ending.owings, verdict);
+  check_agreement(at_rest, ending.linkage, verdict);
 }
 
 std::vector<Violation> check(const History& history, const Ending& ending) {

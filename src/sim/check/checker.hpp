@@ -6,6 +6,7 @@
 #include "sim/check/clocks.hpp"
 #include "sim/check/history.hpp"
 #include "sim/check/holding.hpp"
+#include "sim/check/linkage.hpp"
 #include "sim/check/loss.hpp"
 #include "sim/check/promises.hpp"
 #include "sim/check/violation.hpp"
@@ -22,6 +23,8 @@ struct Ending {
   Instant at = unbounded;  ///< by when the holdings were read
   Clocks clocks{};
   Calm calm{};
+  std::vector<Promises> sites{};  ///< of linked clusters, in place of `replicas`, `losses`, `moves` and `calm`
+  Linkage linkage{};
 };
 
 /// Holds a run against what Starling promises about one key at a time. A is what was acknowledged, I
@@ -42,6 +45,9 @@ struct Ending {
 ///
 /// An overwrite, and a delete without a context, also cover what a majority had when they began. A value may be absent
 /// from the start of its deadline's interval on, and must not be read after its end (deadlines.hpp).
+///
+/// The same rules judge linked sites, which share a history. KeyHistory says when a site can and must know of another
+/// site's write, and site_rules.hpp has the further rules.
 void check(const History& history, const Ending& ending, Verdict& verdict);
 std::vector<Violation> check(const History& history, const Ending& ending = {});
 

@@ -15,15 +15,30 @@ std::vector<causal::Sibling> live(const causal::Object& object) {
   return siblings;
 }
 
+std::string difference(const Holding& a, const Holding& b) {
+  return fmt::format("{} and {} hold different siblings", host_label(a.site, a.host), host_label(b.site, b.host));
+}
+
 }  // namespace
 
+void check_agreement(const std::vector<Holding>& holdings, const Linkage& linkage, Verdict& verdict) {
+  std::map<std::size_t, std::map<SiteIndex, const Holding*>> by_key;
+  for (const Holding& holding : holdings) by_key[holding.key].emplace(holding.site, &holding);
+  for (const auto& [key, by_site] : by_key)
+    for (const auto& [here, ours] : by_site)
+      for (const auto& [there, theirs] : by_site) {
+        if (here >= there || !linkage.leads({here, there}) || !linkage.leads({there, here})) continue;
+        verdict.coverage.judge("sites agree");
+        if (live(ours->object) != live(theirs->object)) verdict.report("sites agree", key, difference(*ours, *theirs));
+      }
+}
+
 void check_convergence(const std::vector<Holding>& holdings, const std::vector<Owing>& owings, Verdict& verdict) {
-  std::map<std::size_t, const Holding*> first;
+  std::map<std::pair<SiteIndex, std::size_t>, const Holding*> first;
   for (const Holding& holding : holdings) {
-    const Holding& other = *first.emplace(holding.key, &holding).first->second;
+    const Holding& other = *first.emplace(std::pair(holding.site, holding.key), &holding).first->second;
     if (live(holding.object) != live(other.object))
-      verdict.report("convergence", holding.key,
-                     fmt::format("n{} and n{} hold different siblings", other.host, holding.host));
+      verdict.report("convergence", holding.key, difference(other, holding));
   }
   if (!first.empty()) verdict.coverage.judge("convergence", first.size());
   for (const Owing& owing : owings)

@@ -6,6 +6,17 @@ namespace starling::sim {
 
 namespace {
 
+/// Returns whether a site may have acted on a deadline without waiting for `write`, and the read may reflect that.
+bool may_be_outrun(const KeyHistory& key, OpId write, Instant deadline, const Op& read, Exemptions allowed) {
+  if (key.linkage().may_be_undone(key.op(write), read.ended)) return true;
+  for (SiteIndex site = 0; site < key.sites(); ++site)
+    if (site != key.op(write).site && !key.linkage().is_awaited({key.op(write).site, site}, deadline, read.ended) &&
+        key.linkage().earliest_arrival({site, read.site}, deadline) <= read.ended &&
+        !key.majority_knows(write, site, deadline, read.ended, allowed))
+      return true;
+  return false;
+}
+
 /// The deadlines that one value may have when it is read.
 class Lifetime {
  public:
@@ -13,7 +24,8 @@ class Lifetime {
       : key_(key), put_(put), read_(read), allowed_(allowed), sources_{put} {
     for (const OpId id : key.touches()) {
       const Op& touch = key.op(id);
-      if (touch.began > read.ended || key.lands_by(id, allowed) < key.op(put).began) continue;
+      if (key.may_arrive(id, read.site) > read.ended || key.lands_by(id, allowed) < key.may_arrive(put, touch.site))
+        continue;
       if (read.kind == Op::Kind::touch && touch.began == read.began && touch.client == read.client) continue;  // itself
       if (touch.outcome == Outcome::done && !touch.found && !touch.may_be_twice()) continue;
       const auto has_passed = [&](OpId source) { return is_past(source, touch.began, key.lands_by(id, allowed)); };
@@ -51,8 +63,9 @@ class Lifetime {
     return std::ranges::any_of(sources_, [&](OpId id) {
       const Op& touch = key_.op(id);
       return touch.found && touch.ended < by && key_.has_read(id, source, allowed_) &&
-             key_.has_read(id, put_, allowed_) && key_.promises().is_shown_to(read_, touch, allowed_) &&
-             key_.majority_knows(id, read_.began, read_.ended, allowed_);
+             key_.has_read(id, put_, allowed_) && key_.is_shown_to(read_, id, allowed_) &&
+             key_.majority_knows(id, read_.site, read_.began, read_.ended, allowed_) &&
+             (by == unbounded || !may_be_outrun(key_, id, by, read_, allowed_));
     });
   }
 
@@ -69,6 +82,14 @@ bool may_have_deadline(const KeyHistory& key, OpId put) { return key.op(put).ttl
 
 bool has_expired(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {
   return may_have_deadline(key, put) && Lifetime(key, put, read, allowed).is_over();
+}
+
+bool may_expire_without(const KeyHistory& key, OpId put, OpId other, const Op& read, Exemptions allowed) {
+  if (key.sites() == 1 || !may_have_expired(key, put, read, allowed)) return false;
+  // Expiry waits only for the writes before the deadline, which a touch may have moved to any time since the put.
+  const Instant deadline = key.op(put).began + (key.touches().empty() ? key.op(put).ttl.value_or(0s) : 0s);
+  return !key.majority_knows(other, key.op(other).site, deadline, read.ended, allowed) ||
+         may_be_outrun(key, other, deadline, read, allowed);
 }
 
 bool may_have_expired(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {

@@ -9,5 +9,7 @@ namespace starling::sim {
 bool has_expired(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed);
 /// Returns whether the read need not show the put any more.
 bool may_have_expired(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed);
+/// Returns whether one of several sites may have removed the expired `put` before it knew of the write `other`.
+bool may_expire_without(const KeyHistory& key, OpId put, OpId other, const Op& read, Exemptions allowed);
 
 }  // namespace starling::sim

@@ -14,6 +14,7 @@ namespace {
 
 Op read_of(const KeyHistory& key, const Holding& holding, Instant at) {
   Op read{.key = holding.key, .began = at, .ended = at, .outcome = Outcome::done, .reader = Op::Reader::replica};
+  read.site = holding.site;
   key.history().record_values(read, holding.object);
   return read;
 }
@@ -21,7 +22,7 @@ Op read_of(const KeyHistory& key, const Holding& holding, Instant at) {
 void check_holding(const KeyHistory& key, HostIndex host, const Op& held, Exemptions allowed,
                    Verdict::Breaches& breaches) {
   const auto report = [&](const char* rule, OpId write, const std::string& what) {
-    breaches.push_back({{rule, write}, fmt::format("n{} {}", host, what), held.values});
+    breaches.push_back({{rule, write}, fmt::format("{} {}", host_label(held.site, host), what), held.values});
     breaches.back().ops.insert(write);
   };
   Adds sum;
@@ -33,7 +34,7 @@ void check_holding(const KeyHistory& key, HostIndex host, const Op& held, Exempt
   for (const OpId put : find_missing(key, held, allowed))
     report("no loss", put, fmt::format("has nothing of value {}, which was acknowledged", put));
   for (const OpId put : key.writes())
-    if (!key.op(put).adds.empty() && !sum.contains(put) && key.promises().survives(key.op(put), allowed))
+    if (!key.op(put).adds.empty() && !sum.contains(put) && key.is_shown_to(held, put, allowed))
       report("no loss", put, fmt::format("counts {} adds, and not #{}, which was acknowledged", sum.size(), put));
   for (const OpId put : held.values)
     if (const auto write = find_replacement(key, put, held, allowed); write && !key.may_repeat(put, allowed))

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <compare>
 #include <cstdint>
 #include <string_view>
 
@@ -100,6 +101,7 @@ class Exemptions {
   static constexpr Exemptions all() { return Exemptions(exemption_table.size()); }
 
   constexpr bool has(Exemption exemption) const { return static_cast<std::size_t>(exemption) < rows_; }
+  friend auto operator<=>(const Exemptions&, const Exemptions&) = default;
 
  private:
   std::size_t rows_;

@@ -82,6 +82,7 @@ struct Op {
   std::optional<Exemption> unrecognised{};  ///< of a write: why replicas may take a late attempt for a new write
   Ranged ranged{};  ///< of a get: it only records the times and outcome of a request on the collection of `key`
   bool hedged{};    ///< of a put: a node has retried it at a second replica (Ledger)
+  SiteIndex site{};
 
   bool is_write() const { return kind != Kind::get; }
   /// Returns whether it replaces all that the node finds: an overwrite, or a delete without a context.

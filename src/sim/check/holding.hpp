@@ -12,6 +12,7 @@ struct Holding {
   HostIndex host{};
   std::size_t key{};
   causal::Object object;
+  SiteIndex site{};
 };
 
 /// Hints that one machine keeps for another that is in service.

@@ -37,6 +37,8 @@ class Promises {
   /// It was acknowledged before the read began, and the read must know of it.
   bool is_shown_to(const Op& read, const Op& write, Exemptions allowed) const;
 
+  const Calm& calm() const { return calm_; }
+
  private:
   std::size_t asked(Op::Strength strength) const { return quorum_of(strength, replicas_); }
   bool is_majority(Op::Strength strength) const { return asked(strength) > replicas_ / 2; }

@@ -129,10 +129,10 @@ class QueryCheck {
       for (const OpId id : key.writes()) {
         const Op& put = key.op(id);
         if (put.kind != Op::Kind::put || put.began < watch.began || put.ended >= due) continue;
-        const Op read{.key = put.key, .strength = watch.strength, .began = due, .ended = watch.ended};
+        const Op read{.key = put.key, .strength = watch.strength, .began = due, .ended = watch.ended, .site = watch.site};
         demand(put.key, page, fmt::format("waited for over a second after put #{}", id), [&](Exemptions allowed) {
           return (page.disturbance && allowed.has(*page.disturbance)) ||
-                 !key.promises().is_shown_to(read, put, allowed);
+                 !key.is_shown_to(read, id, allowed);
         });
       }
     }
@@ -165,7 +165,8 @@ class QueryCheck {
   void judge_delivery(const Bytes& name, const KeyHistory& key) {
     std::set<OpId> remaining;
     for (const OpId id : key.reads())
-      if (const Op& read = key.op(id); read.began >= query_.caught_up && read.reader == Op::Reader::client)
+      if (const Op& read = key.op(id); read.began >= query_.caught_up && read.reader == Op::Reader::client &&
+                                       read.site == request(query_.pages.front()).site)
         remaining.insert(read.values.begin(), read.values.end());
     for (const OpId put : remaining) {
       if (query_.from_now && key.op(put).began < request(query_.pages.front()).ended) continue;

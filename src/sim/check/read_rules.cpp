@@ -30,26 +30,37 @@ bool may_have_replaced_stranded(const KeyHistory& key, OpId put) {
   });
 }
 
+/// Returns whether the put, or a write that may have replaced it, was made at another site than the read.
+bool involves_other_site(const KeyHistory& key, OpId put, const Op& read) {
+  const auto is_remote = [&](OpId id) { return key.op(id).site != read.site && key.op(id).began <= read.ended; };
+  return is_remote(put) || std::ranges::any_of(key.covering(put), is_remote) ||
+         std::ranges::any_of(key.replacing_all(), is_remote);
+}
+
 /// Returns whether an attempt of a put that is gone can still be stranded on a replica. That ends with the replica's
 /// next exchange of the key: by the repair after a read that asks it, or else by anti-entropy.
 bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions allowed) {
   constexpr Duration read_repair = 1s, read_repair_under_faults = 10s, anti_entropy = 20min;
   const Op& put = key.op(id);
   if (!allowed.has(Exemption::late_attempt) || !put.may_be_twice()) return false;
-  if (const auto at = key.calm().latest_start(anti_entropy, read.began);
+  // Between sites the attempts meet only when a link has carried both, so the rules for the end judge them.
+  if (key.sites() > 1 && involves_other_site(key, id, read)) return true;
+  if (const auto at = key.calm(read.site).latest_start(anti_entropy, read.began);
       at > put.ended &&
-      is_gone(key, id, {.key = put.key, .strength = Op::Strength::all, .began = *at, .ended = *at}, allowed))
+      is_gone(key, id, {.key = put.key, .strength = Op::Strength::all, .began = *at, .ended = *at, .site = read.site},
+              allowed))
     return false;
   const bool may_show_retry = may_have_replaced_stranded(key, id);
   return std::ranges::none_of(key.reads(), [&](OpId other) {
     const Op& earlier = key.op(other);
+    if (earlier.site != read.site) return false;
     if (earlier.strength == Op::Strength::one || earlier.ended + read_repair >= read.began) return false;
     const bool shows =
         earlier.values.contains(id) && !may_show_retry;  // the stranded attempt, so it asked that replica
     const bool repairs = earlier.reader == Op::Reader::client && !earlier.scanned && earlier.began > put.ended &&
                          (shows || (earlier.strength == Op::Strength::all && !put.sloppy));
     const bool is_repaired = (shows && earlier.began + read_repair_under_faults < read.began) ||
-                             (repairs && key.calm().covers(earlier.began - read_repair, earlier.ended + read_repair));
+                             (repairs && key.calm(read.site).covers(earlier.began - read_repair, earlier.ended + read_repair));
     return is_repaired && is_gone(key, id, earlier, allowed);
   });
 }
@@ -76,18 +87,22 @@ class ReadCheck {
       report(write.ttl || !key_.touches().empty() ? "expiry" : rule_of(write),
              fmt::format("lacks value {}, acknowledged before it began", put), {put});
     }
-    const auto is_due = [&](OpId write) { return key_.promises().is_shown_to(read_, key_.op(write), allowed_); };
+    const auto is_due = [&](OpId write) { return key_.is_shown_to(read_, write, allowed_); };
     if (read_.empty_context && std::ranges::any_of(key_.writes(), is_due)) report("reads", "has no context");
     return std::move(breaches_);
   }
 
  private:
   bool is_client() const { return read_.reader == Op::Reader::client; }
-  static const char* rule_of(const Op& write) { return write.replace ? "overwrite" : "reads"; }
+  const char* rule_of(const Op& write) const {
+    return write.site != read_.site ? "crossing" : write.replace ? "overwrite" : "reads";
+  }
 
   void check_value(OpId put) {
     if (key_.op(put).outcome == Outcome::refused || key_.op(put).began > read_.ended)
       return report("reads", fmt::format("returned value {}, whose put was refused", put));
+    if (key_.may_arrive(put, read_.site) > read_.ended)
+      return report("crossing", fmt::format("returned value {}, which no link can have brought", put));
     if (const auto write = find_replacement(key_, put, read_, allowed_);
         write && !may_return(key_, put, read_, allowed_))
       report(rule_of(key_.op(*write)), fmt::format("returned {}, which #{} had been written over", put, *write),
@@ -105,10 +120,13 @@ class ReadCheck {
     if (!is_single_overwrite(put)) return std::nullopt;
     for (const OpId id : key_.reads()) {
       const Op& earlier = key_.op(id);
-      if (earlier.ended >= read_.began || !key_.majority_knows(put, earlier.began, earlier.ended, allowed_)) continue;
-      if (earlier.values.contains(put) || !key_.promises().is_shown_to(earlier, key_.op(put), allowed_)) continue;
+      if (earlier.site != read_.site || earlier.ended >= read_.began) continue;
+      if (!key_.majority_knows(put, earlier.site, earlier.began, earlier.ended, allowed_)) continue;
+      if (earlier.values.contains(put) || !key_.is_shown_to(earlier, put, allowed_)) continue;
       const auto winner = std::ranges::find_if(earlier.values, is_single_overwrite);
-      if (winner == earlier.values.end() || !key_.promises().is_shown_to(read_, key_.op(*winner), allowed_)) continue;
+      if (winner == earlier.values.end() || !key_.is_shown_to(read_, *winner, allowed_)) continue;
+      if (key_.linkage().may_be_undone(earlier, read_.ended) || may_expire_without(key_, *winner, put, read_, allowed_))
+        continue;
       const auto may_remove_winner = [&](OpId other) {
         const Op& write = key_.op(other);
         return other != put && other != *winner && (write.replaces_all() || !write.covers.empty()) &&
@@ -162,6 +180,7 @@ void check_reads(const KeyHistory& key, Verdict& verdict) {
     const Op& read = key.op(id);
     const bool is_client = read.reader == Op::Reader::client;
     std::vector<Verdict::Case> cases{{is_client ? "reads" : "backups", id}};
+    if (is_client && key.sites() > 1) cases.emplace_back("crossing", id);
     if (is_client && overwritten <= read.ended) cases.emplace_back("overwrite", id);
     if (is_client && expiring <= read.ended) cases.emplace_back("expiry", id);
     verdict.judge(key.key(), cases, [&](Exemptions allowed) { return ReadCheck(key, id, allowed).run(); });

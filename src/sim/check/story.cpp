@@ -105,7 +105,7 @@ std::string tell_all(const Ops& ops, const std::set<OpId>& ids, const std::vecto
   for (const OpId id : ids) {
     const auto& op = ops[id];
     for (const Attempt& attempt : op.attempts) {
-      const std::string node = attempt.host == any_host ? "a node" : fmt::format("n{}", attempt.host);
+      const std::string node = attempt.host == any_host ? "a node" : host_label(op.site, attempt.host);
       telling.tell(attempt.began, fmt::format("#{:<4} client {} asks {}: {}{}", id, op.client, node, wish(op, id),
                                               &attempt == &op.attempts.front() ? "" : ", again"));
       if (attempt.outcome != Outcome::pending)

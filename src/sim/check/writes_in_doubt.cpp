@@ -37,12 +37,14 @@ void explain(KeyHistory& key, const Op& read, std::vector<Doubt>& doubts) {
   };
   if (std::ranges::none_of(doubts, is_open) || !needs([](const Doubt&) { return true; })) return;
 
-  // Any delete explains as much as another, so they are needed as a group, and the first is used.
+  // Any delete of one site explains as much as another, so they are needed as a group, and the first is used.
   const auto is_delete = [&](const Doubt& one) { return key.op(one.write).unread; };
-  const auto first_delete =
-      std::ranges::find_if(doubts, [&](const Doubt& one) { return is_open(one) && is_delete(one); });
   std::vector<Doubt*> used;
-  if (first_delete != doubts.end() && needs(is_delete)) used.push_back(&*first_delete);
+  for (SiteIndex site = 0; site < key.sites(); ++site) {
+    const auto is_of_group = [&](const Doubt& one) { return is_delete(one) && key.op(one.write).site == site; };
+    const auto first = std::ranges::find_if(doubts, [&](const Doubt& one) { return is_open(one) && is_of_group(one); });
+    if (first != doubts.end() && needs(is_of_group)) used.push_back(&*first);
+  }
   for (Doubt& one : doubts)
     if (is_open(one) && !is_delete(one) && needs([&](const Doubt& other) { return &other == &one; }))
       used.push_back(&one);

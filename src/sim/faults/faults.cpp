@@ -102,7 +102,9 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
       faults.emplace(draw.begins, std::move(fault));
     }
   };
-  const auto is_survivable = [&](FaultKind kind) { return !forgets(kind) || terrain.hosts >= can_miss_one; };
+  const auto is_survivable = [&](FaultKind kind) {
+    return !forgets(kind) || (terrain.hosts >= can_miss_one && !terrain.keeps_state);
+  };
   for (const auto& [kind, drawer] : drawers)
     if (random.chance(1, one_in) && is_survivable(kind)) add(kind, drawer);
   for (const auto& [kind, drawer] : order_drawers)

@@ -20,6 +20,7 @@ struct Terrain {
   bool loses_state{};                 ///< the forgetful one does for certain
   bool changes_replica_count{};
   std::size_t machines{};  ///< as in WorldConfig, if they are to fail as a whole
+  bool keeps_state{};      ///< not even the forgetful one loses anything
 };
 
 /// Faults for so long from then on, in the order in which they begin. Each seed leaves most kinds

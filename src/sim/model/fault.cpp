@@ -45,6 +45,13 @@ std::string_view name_of(FaultKind kind) {
     case FaultKind::abort_change: return "abort_change";
     case FaultKind::ambush: return "ambush";
     case FaultKind::replica_count: return "replica_count";
+    case FaultKind::site_cut: return "site_cut";
+    case FaultKind::long_site_link: return "long_site_link";
+    case FaultKind::narrow_site_link: return "narrow_site_link";
+    case FaultKind::site_loss: return "site_loss";
+    case FaultKind::site_rollback: return "site_rollback";
+    case FaultKind::suspension: return "suspension";
+    case FaultKind::promotion: return "promotion";
   }
   return "";
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/time.hpp"
+#include "sim/model/links.hpp"
 
 namespace starling::sim {
 
@@ -57,7 +58,16 @@ enum class FaultKind : std::uint8_t {
   abort_change,
   ambush,
   replica_count,
+  // linked sites
+  site_cut,
+  long_site_link,
+  narrow_site_link,
+  site_loss,
+  site_rollback,
+  suspension,
+  promotion,
 };
+/// The number of kinds that happen within one cluster.
 inline constexpr std::size_t fault_kinds = static_cast<std::size_t>(FaultKind::replica_count) + 1;
 
 std::string_view name_of(FaultKind kind);  ///< "one_way_partition"
@@ -72,6 +82,7 @@ struct Fault {
   std::string mended;  ///< "n2 starts"
   std::function<void(World&)> begin;
   std::function<void(World&)> end;
+  SiteIndex site{};  ///< whose world they get
 };
 
 /// A line for a person: when, which kind, what, and until when.

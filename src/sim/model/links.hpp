@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 
 #include "base/time.hpp"
@@ -11,6 +12,14 @@
 namespace starling::sim {
 
 using HostIndex = std::size_t;
+/// Names one of several linked clusters. A cluster on its own is site 0.
+using SiteIndex = std::size_t;
+inline constexpr std::size_t sites_max = 3;
+
+/// Returns "n2", or "n2@1" for that host of site 1.
+inline std::string host_label(SiteIndex site, HostIndex host) {
+  return "n" + std::to_string(host) + (site == 0 ? "" : "@" + std::to_string(site));
+}
 
 /// Returns how long so many bytes take at a rate per second.
 inline Duration time_at(std::uint64_t rate, std::uint64_t bytes) {

@@ -31,9 +31,9 @@ void Deliveries::on_committed(HostIndex host, const storage::Command& command, c
   }
 }
 
-void Deliveries::annotate(History& history) const {
+void Deliveries::annotate(History& history, SiteIndex site) const {
   for (Op& op : history.ops) {
-    const auto key = op.stood_in ? keys_.find(plain_key(op.key)) : keys_.end();
+    const auto key = op.stood_in && op.site == site ? keys_.find(plain_key(op.key)) : keys_.end();
     if (key == keys_.end()) continue;
     const auto& waiting = key->second.waiting;
     if (const auto next = waiting.upper_bound(op.ended); next != waiting.begin())

@@ -15,7 +15,7 @@ class Deliveries {
   void on_committed(HostIndex host, const storage::Command& command, const Result<storage::Answer>& answer,
                     Instant now);
   /// Sets Op::delivered of the writes that needed fallback nodes.
-  void annotate(History& history) const;
+  void annotate(History& history, SiteIndex site = 0) const;
 
  private:
   struct Key {

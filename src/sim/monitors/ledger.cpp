@@ -36,6 +36,7 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
     for (std::size_t i = 0; i < remove->merges.size(); ++i)
       on_committed(remove->merges[i], done ? Result<storage::Answer>(done->merges[i]) : answer);
   }
+  on_linked(command, answer);
   const auto* put = std::get_if<storage::Put>(&command);
   const auto* merge = std::get_if<storage::Merge>(&command);
   const auto* get = std::get_if<storage::Get>(&command);
@@ -56,6 +57,29 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   if (save && answer) on_saved(*save);
   if (put && !answer && answer.error().code == ErrorCode::storage_failed)
     for (int dots = put->recorded ? 2 : 1; dots > 0; --dots) in_doubt_[put->partition].insert(put->sibling.request);
+}
+
+void Ledger::on_linked(const storage::Command& command, const Result<storage::Answer>& answer) {
+  const auto witness = [this](const auto& pages) {
+    for (const auto& page : pages)
+      for (const storage::UnseenRow& row : page.rows)
+        if (const auto object = causal::decode_object(row.object)) on_merged(page.partition, *object);
+  };
+  if (const auto* read = answer ? std::get_if<storage::ReadChangesAnswer>(&*answer) : nullptr) witness(read->pages);
+  if (const auto* merge = std::get_if<storage::MergeLinked>(&command); merge && answer) witness(merge->partitions);
+  const auto* remove = std::get_if<storage::DeleteAbsent>(&command);
+  if (remove && answer) on_deleted(*remove, std::get<storage::DeleteAbsentAnswer>(*answer));
+  constexpr int keys_of_a_trial_max = 100;
+  if (remove && !answer && answer.error().code == ErrorCode::storage_failed)
+    for (int dots = keys_of_a_trial_max; dots > 0; --dots) in_doubt_[remove->keys.partition].insert(0);
+}
+
+void Ledger::on_deleted(const storage::DeleteAbsent& command, const storage::DeleteAbsentAnswer& answer) {
+  for (const storage::UnseenRow& row : answer.rows) {
+    const causal::Object object = causal::decode_object(row.object).value();
+    for (const causal::Sibling& sibling : object.siblings)
+      if (sibling.tombstone && sibling.hlc == command.hlc) on_issued(command.keys.partition, sibling.dot, 0);
+  }
 }
 
 void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {

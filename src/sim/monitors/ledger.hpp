@@ -31,6 +31,8 @@ class Ledger {
 
   void on_committed(const storage::Command& command, const Result<storage::Answer>& answer);
   void on_opened(Disk& disk);
+  /// Call when the whole cluster returns to a snapshot, from which it counts its epochs again.
+  void forget_rings() { rings_.clear(); }
   const std::vector<Violation>& violations() const { return violations_; }
   const Coverage& coverage() const { return coverage_; }
   /// Sets Op::reissued of the puts under such dots, and Op::hedged, neither of which a client can see.
@@ -44,6 +46,9 @@ class Ledger {
   /// True if it was issued before, as far as a store can know of it.
   bool on_issued(PartitionId partition, causal::Dot dot, std::uint64_t request);
   void on_merged(PartitionId partition, const causal::Object& object);
+  /// Takes the commands with which links read and write.
+  void on_linked(const storage::Command& command, const Result<storage::Answer>& answer);
+  void on_deleted(const storage::DeleteAbsent& command, const storage::DeleteAbsentAnswer& answer);
   void on_reaped(const storage::Reap& reap, const storage::ReapAnswer& answer);
   void on_saved(const storage::SaveRecord& save);
   void on_state(const ring::Key& key, const causal::Object& object);
@@ -56,7 +61,7 @@ class Ledger {
   std::map<std::pair<PartitionId, ActorId>, std::uint64_t> issued_;
   std::map<std::pair<PartitionId, ActorId>, std::uint64_t> highest_;  ///< before a directory was rolled back, too
   std::map<Issued, std::uint64_t> requests_;                          ///< that the dots were issued for
-  std::set<Issued> witnessed_;                                        ///< by another replica
+  std::set<Issued> witnessed_;                                        ///< by another replica or site
   std::map<PartitionId, std::multiset<std::uint64_t>> in_doubt_;      ///< requests of puts whose commit has failed
   std::map<ring::Key, PartitionId> keys_;                                            ///< that were written
   std::map<std::pair<ring::Key, std::uint64_t>, std::vector<causal::Dot>> digests_;  ///< of which live dots

@@ -67,7 +67,8 @@ void Archivist::start_backup() {
                        .key = key,
                        .strength = Op::Strength::majority,
                        .began = world_.now(),
-                       .reader = Op::Reader::backup});
+                       .reader = Op::Reader::backup,
+                       .site = world_.config().site});
   const Saved base = random_.chance(3, 4) ? newest_[partition] : nullptr;
   const auto index = base ? std::optional(base->index) : std::nullopt;
   const bool single_pass = ring->policy().allows(ring::Feature::receipts);

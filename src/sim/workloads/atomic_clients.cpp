@@ -106,6 +106,7 @@ bool AtomicClients::copy_equals(const AtomicListing& listing) const {
 }
 
 OpId AtomicClients::record(AtomicOp op) {
+  op.site = world_.config().site;
   history_.push_back(std::move(op));
   return history_.size() - 1;
 }

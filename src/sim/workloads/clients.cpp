@@ -179,6 +179,7 @@ void Clients::again(OpId write, HostIndex host) {
 
 OpId Clients::note(Op op) {
   op.began = world_.now();
+  op.site = world_.config().site;
   op.patience = habits(op.client).patience;
   history_.ops.push_back(std::move(op));
   return history_.ops.size() - 1;

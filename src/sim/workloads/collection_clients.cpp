@@ -167,6 +167,7 @@ OpId CollectionClients::delete_range(Query& query, const Op& op, HostIndex host,
 /// Records a delete as in doubt. Its context has been read, so it can cover no later put.
 OpId CollectionClients::record_delete(Op op) {
   op.ended = world_.now();
+  op.site = world_.config().site;
   op.outcome = Outcome::in_doubt;
   for (OpId id = 0; id < history_.ops.size(); ++id)
     if (const Op& put = history_.ops[id];

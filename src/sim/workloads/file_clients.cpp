@@ -42,7 +42,10 @@ void FileClients::next_round() {
     if (world_.now() >= *until_) return;
     const Instant since = world_.now() - doubt_lasts;
     if (last_doubt_ < since && was_prompt(since)) last_doubt_.reset();
-    if (!last_doubt_ && clock_holds_ == 0) sweep_clock_.unix_ms += sweep_jump_ms;
+    if (is_linked_)
+      sweep_clock_ = Clock(world_.agenda()).wall();
+    else if (!last_doubt_ && clock_holds_ == 0)
+      sweep_clock_.unix_ms += sweep_jump_ms;
     is_urgent_round_ = sweeps_urgently && clock_holds_ == 0 && random_.chance(1, 3);
     for (std::uint64_t actions = 1 + random_.below(3); actions > 0; --actions) act();
   });
@@ -137,7 +140,7 @@ void FileClients::check(const ring::Key& key, const Bytes& stored) {
   const auto manifest = format::large::manifest_in(stored);
   if (!manifest) {
     verdict_.coverage.judge("whole values");
-    if (!written_.contains({key, stored}))
+    if (!written_->contains({key, stored}))
       verdict_.report("whole values", 0, fmt::format("{} has {} bytes that nobody wrote", key.key(), stored.size()));
     return;
   }
@@ -155,7 +158,7 @@ void FileClients::check(const ring::Key& key, const Bytes& stored) {
 
 /// A replica that answers after it lost acknowledged writes breaks the overlap of quorums, for chunks as for any key.
 void FileClients::report_unreadable(const ring::Key& key, std::optional<std::size_t> bytes, const std::string& why) {
-  for (const auto& [written, began] : written_)
+  for (const auto& [written, began] : *written_)
     for (const Loss& loss : world_.losses())
       if (written.first == key && bytes.value_or(written.second.size()) == written.second.size() &&
           loss.may_go_unnoticed() && began <= loss.until)
@@ -174,7 +177,7 @@ Bytes FileClients::new_value(const ring::Key& key, std::size_t bytes_max) {
   if (random_.chance(1, 4)) value.resize(value.size() / tiny_chunk_bytes * tiny_chunk_bytes);
   const std::uint64_t alphabet = random_.chance(1, 4) ? 256 : 2;  // most values are compressible
   for (char& byte : value) byte = static_cast<char>('a' + random_.below(alphabet));
-  written_.try_emplace({key, value}, world_.now());
+  written_->try_emplace({key, value}, world_.now());
   return value;
 }
 

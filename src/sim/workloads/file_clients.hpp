@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -37,6 +38,12 @@ class FileClients {
   /// Some rounds have an urgent sweep instead of downloads, which it may break. The next round reads what it has left.
   bool sweeps_urgently = false;
 
+  /// Also accepts the values of these clients at a linked site. A link copies chunks at any time, so the sweep's clock
+  /// then jumps only in verify().
+  void share_with(const FileClients& other) {
+    written_ = other.written_;
+    is_linked_ = true;
+  }
   /// Reduces the chunk size of all hosts, and works until then.
   void start(Instant until);
   /// Runs the world until the last operation has ended.
@@ -74,7 +81,9 @@ class FileClients {
   Random random_;
   std::optional<Instant> until_;
   WallTime sweep_clock_;
-  std::map<std::pair<ring::Key, Bytes>, Instant> written_;  ///< when each write began
+  using Written = std::map<std::pair<ring::Key, Bytes>, Instant>;  ///< when each write began
+  std::shared_ptr<Written> written_ = std::make_shared<Written>();
+  bool is_linked_ = false;
   std::size_t running_ = 0;
   bool is_urgent_round_ = false;
   std::size_t clock_holds_ = 0;

@@ -40,7 +40,8 @@ Result<storage::BootRecord> Disk::open() {
       storage::boot(*engine_, random_, storage::Durability::full,
                     {.now = place_, .machine = directory_->machine_starts(), .restored = restored_}, sending_);
   if (!record) return record;
-  const storage::ShardOptions options{.digests = 16, .clock = [&agenda = agenda_] { return agenda.now(); }};
+  storage::ShardOptions options{.digests = 16, .clock = [&agenda = agenda_] { return agenda.now(); }};
+  if (has_small_change_cache_) options.change_bytes = 1024;
   auto shard = storage::Shard::open(*engine_, random_.fork(), options, std::move(record->trees));
   if (!shard) return std::unexpected(shard.error());
   shard_.emplace(std::move(*shard));

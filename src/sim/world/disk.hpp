@@ -50,6 +50,8 @@ class Disk {
   void use(EngineKind kind);
   /// Without a process.
   void send(storage::Sending sending) { sending_ = sending; }
+  /// From the next start on, links and the change feed soon have to walk the index.
+  void shrink_change_cache() { has_small_change_cache_ = true; }
   void make_cold() { directory_->make_cold(); }
 
   /// A process starts, and opens the directory.
@@ -78,6 +80,8 @@ class Disk {
   }
   Ailment ailment() const { return ailment_; }
   void turn_bit(std::uint64_t choice) { directory_->turn_bit(choice); }
+  /// Erases a row without the node's knowledge, as a bug of the engine would. Returns whether that worked.
+  bool lose_row(const ring::Key& key) { return engine_->begin() && engine_->erase(key) && engine_->commit(); }
   vfs::FileSystem* files() { return directory_->files(); }
   void damage(const std::string& file, std::uint64_t offset, vfs::Damage damage);
   /// Returns whether the files may have damage that no scrub has found yet.
@@ -150,6 +154,7 @@ class Disk {
   bool check_at_start_{};
   bool announces_restores_{};
   bool restored_{};
+  bool has_small_change_cache_{};
   bool may_be_damaged_{};
   Instant reading_until_;  ///< see DiskSpeed::read_rate
   Instant worked_at_;

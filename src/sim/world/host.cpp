@@ -1,5 +1,6 @@
 #include "sim/world/host.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -24,8 +25,15 @@ struct CarryOut {
   void operator()(port::AnswerClient&& effect) {
     auto asked = host.asked_.extract(effect.token);
     ensure(!asked.empty(), "a client is answered twice, or one who did not ask");
-    host.agenda_.after(50us,
-                       [answered = std::move(asked.mapped()), reply = std::move(effect.reply)] { answered(reply); });
+    host.agenda_.after(50us, [answered = std::move(asked.mapped().answered), reply = std::move(effect.reply)]() mutable {
+      answered(std::move(reply));
+    });
+  }
+  void operator()(port::SiteCall&& effect) {
+    auto answered = [&caller = host, life = host.life_, ticket = effect.ticket](Result<Bytes> payload) {
+      if (life == caller.life_) caller.receive(port::SiteAnswer{ticket, std::move(payload)});
+    };
+    host.call_site(host.index_, std::move(effect), answered);
   }
   void operator()(port::JoinedCluster&& effect) { host.hello_.cluster = effect.cluster; }
   void operator()(port::BecameReady&&) {
@@ -52,7 +60,6 @@ Host::Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, 
   gateway_->ignores_one_step = index_ % 3 == 2;
   gateway_->wall_time = [this] { return clock_.wall(); };
   gateway_->now = [&agenda] { return agenda.now(); };
-  gateway_->random = [ids = Random(index_ + 1)]() mutable { return ids.next(); };
   gateway_->older_member = [this](const ring::PeerFeature& feature) {
     return up() ? node_->older_member(feature.since.protocol) : "";
   };
@@ -109,7 +116,7 @@ void Host::end_process() {
   told_of_.clear();
   network_.on_down(index_);
   for (auto& [token, waiting] : std::exchange(asked_, {}))
-    agenda_.after(100us, [answered = std::move(waiting)] { answered(std::nullopt); });
+    agenda_.after(100us, [answered = std::move(waiting.answered)] { answered(std::nullopt); });
 }
 
 void Host::renumber(Address peer) {
@@ -137,8 +144,14 @@ void Host::thaw() {
 void Host::ask(port::ClientRequest request, Answered answered) {
   if (!up()) return agenda_.after(100us, [answered = std::move(answered)] { answered(std::nullopt); });
   const port::ClientToken token{++last_token_};
-  asked_.emplace(token, std::move(answered));
+  const Duration may_wait = std::holds_alternative<port::SiteRequest>(request) ? 30s : 0s;
+  asked_.emplace(token, Asked{std::move(answered), agenda_.now() + may_wait});
   receive(port::ClientAsked{token, std::move(request), clock_.wall()});
+}
+
+std::size_t Host::owes() const {
+  const auto is_due = [this](const auto& entry) { return entry.second.due <= agenda_.now(); };
+  return static_cast<std::size_t>(std::ranges::count_if(asked_, is_due));
 }
 
 void Host::receive(port::Event event) {

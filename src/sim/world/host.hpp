@@ -22,6 +22,8 @@ namespace starling::sim {
 class Host final : public Endpoint {
  public:
   using Answered = std::function<void(std::optional<port::ClientReply>)>;
+  using SiteAnswered = std::function<void(Result<Bytes>)>;
+  using CallSite = std::function<void(HostIndex, port::SiteCall, SiteAnswered)>;
 
   Host(Agenda& agenda, Network& network, Trace& trace, node::Config config, Random random);
   Host(const Host&) = delete;
@@ -70,8 +72,8 @@ class Host final : public Endpoint {
   /// Answered with nothing if the process is not there, or dies before it answers.
   void ask(port::ClientRequest request, Answered answered);
 
-  /// How many clients wait for an answer.
-  std::size_t owes() const { return asked_.size(); }
+  /// How many clients wait for an answer. Other sites always have a poll under way, which counts only once it is overdue.
+  std::size_t owes() const;
 
   bool up() const override { return node_ != nullptr; }
   bool ready() const { return node_ && ready_; }
@@ -106,6 +108,7 @@ class Host final : public Endpoint {
   std::function<void(const port::Notice&)> on_notice;
   /// Selects messages that never arrive, for a history that depends on which news comes first.
   std::function<bool(const wire::Message&)> misses;
+  CallSite call_site;
 
   wire::Hello hello() const override { return hello_; }
   void receive(port::Event event) override;
@@ -147,7 +150,11 @@ class Host final : public Endpoint {
   std::deque<std::pair<Instant, port::Event>> queued_;
   std::map<Epoch, Instant> told_of_;
   std::optional<port::Halt> halted_;
-  std::map<port::ClientToken, Answered> asked_;
+  struct Asked {
+    Answered answered;
+    Instant due;
+  };
+  std::map<port::ClientToken, Asked> asked_;
   std::uint64_t last_token_{};
   std::map<port::NoticeKind, std::uint64_t> notices_;
 

@@ -36,6 +36,10 @@ struct MixEvent {
   void operator()(const port::PeerDisconnected& event) const { trace.mix(event.node.value); }
   void operator()(const port::SeedsResolved& event) const { trace.mix(event.seeds.size()); }
   void operator()(const port::StopAsked&) const {}
+  void operator()(const port::SiteAnswer& event) const {
+    mix(event.ticket);
+    trace.mix(event.payload ? *event.payload : event.payload.error().message);
+  }
 
  private:
   void mix(port::Ticket ticket) const {

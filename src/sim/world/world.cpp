@@ -7,7 +7,10 @@
 namespace starling::sim {
 
 World::World(WorldConfig config)
-    : config_(std::move(config)), random_(config_.seed), network_(agenda_, random_.fork()) {
+    : config_(std::move(config)),
+      random_(config_.seed),
+      agenda_(config_.agenda ? config_.agenda : std::make_shared<Agenda>()),
+      network_(*agenda_, random_.fork()) {
   for (std::size_t i = 0; i < config_.hosts; ++i) {
     add_host();
     if (i + config_.spare >= config_.hosts) retired_.insert(i);
@@ -30,7 +33,13 @@ Host& World::add_host(std::vector<Address> seeds) {
   node.client.port = 4701;
   node.init = seeds.empty() ? node::InitMode::never : node::InitMode::automatic;
   node.seeds = std::move(seeds);
-  hosts_.push_back(std::make_unique<Host>(agenda_, network_, trace_, std::move(node), random_.fork()));
+  hosts_.push_back(std::make_unique<Host>(*agenda_, network_, trace_, std::move(node), random_.fork()));
+  // Uploads of different sites need different ids.
+  hosts_.back()->gateway()->random = [ids = Random(hosts_.size() + (config_.site << 32))]() mutable { return ids.next(); };
+  hosts_.back()->call_site = [this](HostIndex caller, port::SiteCall call, Host::SiteAnswered answered) {
+    if (call_site) return call_site(caller, std::move(call), std::move(answered));
+    agenda_->after(1ms, [answered] { answered(fail(ErrorCode::unavailable, "there is no other site")); });
+  };
   if (config_.engine != EngineKind::memory) hosts_.back()->disk().use(config_.engine);
   hosts_.back()->disk().send(config_.sending);
   if (config_.cold) hosts_.back()->disk().make_cold();
@@ -72,7 +81,7 @@ std::optional<port::ClientReply> World::ask(std::size_t host, port::ClientReques
     waiting->reply = std::move(reply);
   });
   const Instant end = now() + 30s;
-  while (!waiting->answered && agenda_.step(end)) {
+  while (!waiting->answered && agenda_->step(end)) {
   }
   return waiting->reply;
 }

@@ -21,6 +21,8 @@ struct WorldConfig {
   storage::Sending sending{};
   bool cold{};  ///< see Directory::make_cold()
   node::Config node;  ///< names and addresses are filled in
+  SiteIndex site{};
+  std::shared_ptr<Agenda> agenda{};  ///< of linked worlds; unset: the world has its own
 };
 
 /// A whole cluster in one thread, driven by one number: hosts, the network between them, and time.
@@ -29,12 +31,12 @@ class World {
  public:
   explicit World(WorldConfig config);
 
-  Agenda& agenda() { return agenda_; }
+  Agenda& agenda() { return *agenda_; }
   Network& network() { return network_; }
   Random& random() { return random_; }
   Host& host(std::size_t i) { return *hosts_[i]; }
   std::size_t hosts() const { return hosts_.size(); }
-  Instant now() const { return agenda_.now(); }
+  Instant now() const { return agenda_->now(); }
   const Trace& trace() const { return trace_; }
   const WorldConfig& config() const { return config_; }
 
@@ -48,7 +50,7 @@ class World {
   void retire(HostIndex host);
   void put_to_use(HostIndex host);
   bool in_service(HostIndex host) const { return !retired_.contains(host); }
-  void run_for(Duration duration) { agenda_.run_to(now() + duration); }
+  void run_for(Duration duration) { agenda_->run_to(now() + duration); }
   /// Until the condition holds (then true), at most for so long. Looked at every 10 ms.
   bool run_until(const std::function<bool()>& condition, Duration at_most);
   /// Asks and waits; nothing if there was no answer within 30 s.
@@ -78,10 +80,15 @@ class World {
   void note(Loss loss) { losses_.push_back(loss); }
   const std::vector<Loss>& losses() const { return losses_; }
 
+  /// Carries the hosts' calls to other sites (wan.hpp).
+  Host::CallSite call_site;
+  /// Called when all disks have returned to a snapshot.
+  std::function<void()> on_rolled_back;
+
  private:
   WorldConfig config_;
   Random random_;
-  Agenda agenda_;
+  std::shared_ptr<Agenda> agenda_;
   Trace trace_;
   Network network_;
   std::vector<std::unique_ptr<Host>> hosts_;

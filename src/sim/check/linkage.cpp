@@ -1,0 +1,35 @@
+#include "sim/check/linkage.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace starling::sim {
+
+Instant Linkage::earliest_arrival(Route route, Instant event) const {
+  if (route.from == route.to) return event;
+  std::array<Instant, sites_max> known{};
+  known.fill(unbounded);
+  known.at(route.from) = event;
+  for (std::size_t hop = 1; hop < sites_max; ++hop) {
+    for (const Route link : links) {
+      Instant at = known.at(link.from);
+      for (const Period& cut : cuts)
+        if (cut.route == link && cut.since < at) at = std::max(at, cut.until);
+      known.at(link.to) = std::min(known.at(link.to), at);
+    }
+  }
+  return known.at(route.to);
+}
+
+bool Linkage::is_awaited(Route route, Instant since, Instant until) const {
+  return std::ranges::any_of(
+      awaited, [&](const Period& one) { return one.route == route && one.since <= since && until <= one.until; });
+}
+
+bool Linkage::may_be_undone(const Op& write, Instant by) const {
+  return std::ranges::any_of(rollbacks, [&](const Rollback& one) {
+    return one.site == write.site && write.ended >= one.since && write.began <= one.until && one.until <= by;
+  });
+}
+
+}  // namespace starling::sim

@@ -1,0 +1,277 @@
+#include "sim/cluster_run.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/faults/faults.hpp"
+#include "sim/trial_cluster.hpp"
+#include "sim/world/connection.hpp"
+#include "sim/world/rings.hpp"
+
+namespace starling::sim {
+
+namespace {
+
+constexpr Duration supervision_period = 1s;
+constexpr Duration watch_every = 50ms;
+
+void drop_since(Instant since, std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) {
+  std::erase_if(violations, [&](const Violation& one) {
+    return std::ranges::any_of(one.ops, [&](OpId id) { return end_of(id) >= since; });
+  });
+}
+
+}  // namespace
+
+ClusterRun::ClusterRun(const TrialConfig& config, Setting setting, WorldConfig world, History& history,
+                       TrialResult& result)
+    : config_(config),
+      setting_(std::move(setting)),
+      history_(history),
+      result_(result),
+      world_(std::move(world)),
+      spare_(world_.add_host().index()),
+      forgetful_(world_.random().below(setting_.hosts)),
+      reserves_(add_reserves(world_, config, setting_)),
+      leaves_one_dead_(!config.maintenance && setting_.hosts >= can_miss_one && world_.random().chance(1, 4)),
+      workload_(setting_.draw_workload(world_.random())),
+      recovery_(world_, clients_, history_,
+                {.keys = workload_.keys,
+                 .within = config.recovery,
+                 .convergence = config.convergence,
+                 .ring_changes = setting_.ring_changes}) {}
+
+void ClusterRun::watch_host(HostIndex host) {
+  Disk& disk = world_.host(host).disk();
+  disk.on_committed = [this, host](const auto& command, const auto& answer) {
+    ledger_.on_committed(command, answer);
+    if (!ledger_.violations().empty() && ledger_.violations().back().rule == "one ring")
+      lost_votes_.on_second_ring(host);
+    moves_.on_committed(host, command, answer, world_.now());
+    deliveries_.on_committed(host, command, answer, world_.now());
+    journal_.on_committed(host, moves_.ring_of(host));
+  };
+  disk.on_opened = [this](Disk& opened) { ledger_.on_opened(opened); };
+  world_.host(host).on_started = [this, host](const auto& boot) { moves_.on_started(host, boot, world_.now()); };
+  world_.host(host).on_ring_adopted = [this, host] { moves_.on_adopted(host, world_.now()); };
+  if (config_.keeps_log) world_.host(host).on_notice = std::bind_front(&Journal::on_notice, &journal_, host);
+}
+
+void ClusterRun::found() {
+  for (HostIndex host = 0; host < world_.hosts(); ++host) {
+    watch_host(host);
+    if (config_.sites) world_.host(host).pin_newest_release();
+    if ((config_.seed + host) % 3 == 0) world_.host(host).disk().shrink_change_cache();
+  }
+  world_.on_rolled_back = [this] { ledger_.forget_rings(); };
+  conditions_.watch();
+  clients_.on_attempt_over = [this](OpId id) {
+    poll();
+    availability_.judge(history_.ops[id], id);
+  };
+  atomics_.on_attempt_over = [this](OpId id) {
+    poll();
+    const AtomicOp& op = atomics_.history()[id];
+    atomic_availability_.judge(op, id, atomics_.token_of(op.key));
+  };
+  collections_.find_disturbance = [this](const Op& op) { return availability_.find_disturbance(op); };
+  files_.was_prompt = [this](Instant since) { return conditions_.prompt(since); };
+  if (setting_.announces_restores) world_.host(forgetful_).disk().announce_restores();
+  world_.retire(spare_);
+  for (const HostIndex reserve : reserves_) world_.retire(reserve);
+  found_cluster(world_, config_, setting_);
+  if (setting_.atomic && setting_.collections && config_.seed % 2 == 1) atomics_.use_items();
+  poll();
+}
+
+std::vector<Fault> ClusterRun::draw_faults(Duration length) {
+  // The machine that may be lost can leave, and a second one if all replicas find a place without both.
+  std::vector<HostIndex> leavers{forgetful_};
+  if (setting_.hosts >= config_.replicas + 2) leavers.push_back((forgetful_ + 1) % setting_.hosts);
+  Random random = world_.random().fork();
+  const Terrain terrain{.hosts = setting_.hosts,
+                        .spare = spare_,
+                        .forgetful = forgetful_,
+                        .reserves = reserves_,
+                        .leavers = leavers,
+                        .loses_state = setting_.loses_state,
+                        .changes_replica_count = setting_.changes_replica_count,
+                        .machines = config_.machines ? world_.config().machines : 0,
+                        .keeps_state = setting_.rolls_back};
+  std::vector<Fault> faults = sim::draw_faults(random, terrain, world_.now(), length);
+  for (Fault& fault : faults) fault.site = world_.config().site;
+  return faults;
+}
+
+void ClusterRun::start(Instant until) {
+  if (config_.maintenance) maintenance_.emplace(world_, conditions_, reserves_, plain_).start(until, config_.machines);
+  for (const auto& [number, fault] : result_.faults)
+    if (fault.site == world_.config().site) schedule(faults_[number] = fault);
+  clients_.start(until + setting_.goes_on);
+  if (setting_.backups) archivist_.start(until + setting_.goes_on);
+  if (setting_.files) files_.start(until);
+  if (setting_.atomic) atomics_.start(until + setting_.goes_on);
+  if (setting_.atomic && config_.seed % 2 == 0) pipelines_.start(until);
+  if (setting_.expiry) expiring_.start(until, config_.maintenance);
+  if (setting_.collections) collections_.start(until, config_.maintenance);
+  if (config_.http) fetches_.start(until);
+  if (config_.feed) feed_.start(until);
+  if (!setting_.rolls_back) admins_.start(until);
+  keep_polling();
+  if (setting_.supervised) supervise();
+  if (setting_.reclaims) keep_asking("repair.now", port::RepairNowRequest{.reclaim = true}, Random(~config_.seed * 59));
+  if (regroups(config_, setting_) && !config_.maintenance)
+    keep_asking("cluster.regroup", port::ChangeRequest{.kind = port::ChangeRequest::Kind::regroup, .timeout = 2s},
+                Random(~config_.seed * 107));
+  files_.sweeps_urgently = setting_.reclaims && setting_.node.read.kind != QuorumLevel::Kind::one;
+}
+
+void ClusterRun::keep_polling() {
+  world_.agenda().after(watch_every, [this] {
+    poll();
+    keep_polling();
+  });
+}
+
+void ClusterRun::poll() {
+  conditions_.poll();
+  availability_.poll(world_);
+  if (maintenance_) maintenance_->poll();
+}
+
+void ClusterRun::keep_asking(const char* method, const port::ClientRequest& request, Random random) {
+  const HostIndex host = random.below(setting_.hosts);
+  const Duration pause = 1ms * static_cast<int>(random.below(3000));
+  world_.agenda().after(pause, [=, this] {
+    if (recovering_) return;
+    administer(world_.host(host), method, request);
+    keep_asking(method, request, random);
+  });
+}
+
+void ClusterRun::supervise() {
+  world_.agenda().after(supervision_period, [this] {
+    if (recovering_) return;
+    for (HostIndex host = 0; host < world_.hosts(); ++host)
+      if (const auto& halted = world_.host(host).halted(); host != spare_ && halted && halted->failed)
+        world_.host(host).start();
+    supervise();
+  });
+}
+
+void ClusterRun::schedule(const Fault& fault) {
+  const auto at = [this, &fault](Instant instant, const std::function<void(World&)>& act) {
+    world_.agenda().at(instant, [this, &fault, act] {
+      if (recovering_) return;
+      poll();
+      if (fault.kind == FaultKind::clone || (fault.kind == FaultKind::restore && !setting_.announces_restores))
+        lost_votes_.on_copy(fault, faults_, atomics_);
+      act(world_);
+      conditions_.on_fault(fault.kind);
+      poll();
+    });
+  };
+  at(fault.begins, fault.begin);
+  at(fault.ends, fault.end);
+  ++result_.faults_by_kind[fault.kind];
+}
+
+void ClusterRun::heal() {
+  recovering_ = true;
+  const Instant healed_at = world_.now();
+  world_.retire(spare_);
+  world_.host(forgetful_).disk().ail(Ailment::none);
+  world_.scrub(forgetful_);
+  const bool wiped = std::ranges::any_of(world_.losses(), &Loss::silent);
+  if (wiped || leaves_one_dead_) {
+    world_.retire(forgetful_);
+    world_.note({.host = forgetful_, .until = healed_at, .shows = healed_at, .silent = true});
+  }
+  for (const HostIndex reserve : reserves_)
+    if (reserve != forgetful_ && world_.host(reserve).has_run() && !maintenance_) world_.put_to_use(reserve);
+  conditions_.poll();
+  end_faults(world_);
+  conditions_.poll();
+}
+
+void ClusterRun::reunite() {
+  // Clients go on, and nodes that stop are started again, as a service manager would.
+  for (const Instant end = world_.now() + setting_.goes_on; world_.now() < end; world_.run_for(supervision_period))
+    world_.start_all();
+  files_.drain();
+  atomics_.drain();
+  if (!recovery_.reunite()) report(recovery_.violations(), result_.violations);
+}
+
+Dump ClusterRun::recover() {
+  Dump end = recovery_.run();
+  if (const auto ring = ring_of(world_)) result_.epoch = ring->epoch();
+  report(recovery_.violations(), result_.violations);
+  report(std::exchange(end.violations, {}), result_.violations);
+  return end;
+}
+
+void ClusterRun::verify() {
+  if (maintenance_) maintenance_->verify();
+  files_.verify();
+  expiring_.verify(config_.recovery, plain_);
+  admins_.verify(config_.recovery);
+  collections_.verify(config_.recovery, plain_);
+  atomics_.verify(config_.recovery);
+  if (config_.http) fetches_.verify(conditions_.clocks());
+  if (config_.feed) feed_.verify(config_.recovery);
+}
+
+void ClusterRun::describe(Ending& ending, Queries& queries) {
+  ledger_.annotate(history_);
+  deliveries_.annotate(history_, world_.config().site);
+  // Quorums that meet among three replicas also do among four or five.
+  const bool lists_grow = setting_.ring_changes && setting_.hosts < config_.replicas;
+  const std::size_t replicas = setting_.changes_replica_count || lists_grow ? 3 : config_.replicas;
+  ending.sites.emplace_back(setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts), world_.losses(),
+                            moves_.moves(history_.keys(), world_.losses()), conditions_.calm());
+  ending.clocks.uncertainty = std::max(ending.clocks.uncertainty, conditions_.clocks().uncertainty);
+  std::ranges::copy(conditions_.clocks().faults, std::back_inserter(ending.clocks.faults));
+  std::ranges::copy(collections_.queries(), std::back_inserter(queries));
+}
+
+void ClusterRun::conclude(Findings& findings) {
+  atomics_.check({conditions_.clocks(), lost_votes_.atomic_keys()});
+  report(ledger_.violations(), findings.of_disks);
+  report(plain_.take(), findings.of_clients);
+  report(atomic_.take(), findings.of_atomic_keys);
+  for (const Coverage& part : {ledger_.coverage(), plain_.coverage, atomic_.coverage}) result_.coverage.add(part);
+  result_.hosts += setting_.hosts;
+  result_.trace ^= world_.trace().hash();
+  result_.actors += ledger_.actors();
+  result_.restored += archivist_.restored();
+  result_.restored_large += archivist_.restored_large();
+  for (HostIndex host = 0; host < world_.hosts(); ++host)
+    result_.resyncs += world_.host(host).noticed(port::NoticeKind::resynced);
+}
+
+void ClusterRun::excuse_split(Findings& findings, Instant end) {
+  const auto split = lost_votes_.excused_split();
+  if (!split) return;
+  // The cluster then waits for its operator, so it does not recover.
+  result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
+  result_.violations.clear();
+  std::erase_if(findings.of_disks, [](const Violation& one) { return one.rule == "one ring"; });
+  if (admins_.first_miss().value_or(end) >= *split)  // users are part of the ring
+    std::erase_if(findings.of_clients, [](const Violation& one) { return one.rule == "users kept"; });
+  drop_since(*split, findings.of_history, [this](OpId id) { return history_.ops[id].ended; });
+  drop_since(*split, findings.of_clients, [this](OpId id) { return history_.ops[id].ended; });
+  if (setting_.atomic)
+    drop_since(*split, findings.of_atomic_keys, [this](OpId id) { return atomics_.history()[id].ended(); });
+}
+
+void ClusterRun::report(std::vector<Violation> found, std::vector<Violation>& to) const {
+  for (Violation& one : found) {
+    if (config_.sites) one.what = fmt::format("site {}: {}", world_.config().site, one.what);
+    to.push_back(std::move(one));
+  }
+}
+
+}  // namespace starling::sim

@@ -1,0 +1,112 @@
+#include "sim/faults/site_faults.hpp"
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <utility>
+
+#include "sim/faults/fault_kinds.hpp"
+
+namespace starling::sim {
+
+namespace {
+
+Fault site_cut(LinkedWorlds& worlds, Route route, Random& random) {
+  std::vector<Route> ways{route, {route.to, route.from}};
+  if (random.chance(1, 4)) ways = {ways[random.below(2)]};
+  return {.what = fmt::format("nothing gets from site {} to site {}{}", ways[0].from, ways[0].to,
+                              ways.size() > 1 ? " or back" : ""),
+          .mended = "the cut ends",
+          .begin =
+              [&worlds, ways](World&) {
+                for (const Route way : ways) worlds.cut(way);
+              },
+          .end =
+              [&worlds, ways](World&) {
+                for (const Route way : ways) worlds.mend(way);
+              }};
+}
+
+Fault long_site_link(Links& ways, Route route, Duration delay) {
+  return {.what = fmt::format("the way from site {} takes {} ms longer", route.from, delay / 1ms),
+          .mended = "no more",
+          .begin = [=, &ways](World&) { ways.slow_down(route.from, route.to, delay); },
+          .end = [=, &ways](World&) { ways.speed_up(route.from, route.to, delay); }};
+}
+
+Fault narrow_site_link(Links& ways, Route route, std::uint64_t rate) {
+  return {.what = fmt::format("the way from site {} carries {} bytes per second", route.from, rate),
+          .mended = "no more",
+          .begin = [=, &ways](World&) { ways.limit(route.from, route.to, rate); },
+          .end = [=, &ways](World&) { ways.limit(route.from, route.to, 0); }};
+}
+
+Fault site_loss(LinkedWorlds& worlds) {
+  return {.what = "all nodes are killed",
+          .mended = "they start",
+          .begin = [&worlds](World& world) { worlds.kill(world.config().site); },
+          .end = [](World& world) { world.start_all(); }};
+}
+
+Fault site_rollback(LinkedWorlds& worlds) {
+  const auto snapshot = std::make_shared<LinkedWorlds::Snapshot>();
+  return {.what = "a snapshot is taken of all disks",
+          .mended = "all nodes start from it",
+          .begin = [&worlds, snapshot](World& world) { *snapshot = worlds.snapshot(world.config().site); },
+          .end = [&worlds, snapshot](World&) { worlds.roll_back(*snapshot); }};
+}
+
+Fault suspension(LinkedWorlds& worlds, SiteIndex other) {
+  const auto order = [&worlds, other](ring::SitesChange::Kind kind, World& world) {
+    worlds.change(world.config().site, kind, other, [](const Result<>&) {});
+  };
+  return {.what = fmt::format("an operator suspends site {}", other),
+          .mended = "the operator resumes it",
+          .begin = std::bind_front(order, ring::SitesChange::Kind::pause),
+          .end = std::bind_front(order, ring::SitesChange::Kind::resume)};
+}
+
+Fault promotion(const SiteTerrain& terrain, bool force) {
+  return {.what = force ? "an operator moves the home here by force" : "an operator moves the home here",
+          .mended = "nothing more",
+          .begin = [promote = terrain.promote, force](World& world) { promote(world.config().site, force); },
+          .end = [](World&) {}};
+}
+
+}  // namespace
+
+std::vector<Fault> draw_site_faults(Random& random, LinkedWorlds& worlds, const SiteTerrain& terrain, Duration length) {
+  const Draw draw{.random = random};
+  std::vector<Fault> faults;
+  const auto add = [&](FaultKind kind, SiteIndex site, Fault fault) {
+    fault.kind = kind;
+    fault.site = site;
+    const Duration lasts = draw.up_to(random.chance(1, 2) ? length * 3 / 4 : length / 5);
+    fault.begins = worlds.now() + draw.up_to(length - lasts);
+    fault.ends = fault.begins + lasts;
+    faults.push_back(std::move(fault));
+  };
+  // Adds up to `most` faults of the kind, each at the end of some way between linked sites.
+  const auto add_some = [&](FaultKind kind, std::uint32_t most, const std::function<Fault(Route)>& make) {
+    for (std::uint32_t times = draw.up_to(most); times > 0; --times) {
+      Route route = terrain.links[random.below(terrain.links.size())];
+      if (random.chance(1, 2)) std::swap(route.from, route.to);
+      add(kind, route.to, make(route));
+    }
+  };
+  Links& ways = worlds.wan().ways();
+  if (random.chance(2, 3)) add_some(FaultKind::site_cut, 3, [&](Route way) { return site_cut(worlds, way, random); });
+  if (random.chance(1, 3))
+    add_some(FaultKind::long_site_link, 3, [&](Route way) { return long_site_link(ways, way, draw.up_to(2s)); });
+  if (random.chance(1, 3))
+    add_some(FaultKind::narrow_site_link, 2,
+             [&](Route way) { return narrow_site_link(ways, way, 2000U << random.below(6)); });
+  if (random.chance(1, 5)) add_some(FaultKind::site_loss, 1, [&](Route) { return site_loss(worlds); });
+  if (random.chance(1, 3)) add_some(FaultKind::suspension, 2, [&](Route way) { return suspension(worlds, way.from); });
+  if (terrain.promote && random.chance(2, 3))
+    add_some(FaultKind::promotion, 4, [&](Route) { return promotion(terrain, random.chance(1, 5)); });
+  if (terrain.rolls_back) add(FaultKind::site_rollback, *terrain.rolls_back, site_rollback(worlds));
+  return faults;
+}
+
+}  // namespace starling::sim
