@@ -111,8 +111,10 @@ class Links {
   Result<PolicyReport> remove(std::string_view name, std::string_view direction = {});
 
   /// Waits a few seconds for the writes before the first call to cross, in both directions. Repeat it with the returned
-  /// cursor until nothing is pending. An empty name stands for all sites.
-  Result<LinkProgress> wait(std::string_view name = {}, std::string_view cursor = {});
+  /// cursor until nothing is pending. An empty name stands for all sites. On a congested link, the first call needs the
+  /// longer `timeout` to learn the other site's time.
+  Result<LinkProgress> wait(std::string_view name = {}, std::string_view cursor = {},
+                            std::chrono::milliseconds timeout = std::chrono::seconds(30));
   /// Compares the next part of the data with a link's source. `repair` starts a resync of the partitions that differ.
   Result<LinkComparison> verify(std::string_view name, std::string_view cursor = {}, bool repair = false);
   /// Makes this site the home of some buckets' atomic keys and items.

@@ -43,8 +43,8 @@ Result<PolicyReport> Links::remove(std::string_view name, std::string_view direc
   return change("link.remove", name, direction);
 }
 
-Result<LinkProgress> Links::wait(std::string_view name, std::string_view cursor) {
-  auto call = client_.impl_->new_call(protocol::method("link.wait"));
+Result<LinkProgress> Links::wait(std::string_view name, std::string_view cursor, milliseconds timeout) {
+  auto call = client_.impl_->new_call(protocol::method("link.wait"), {}, {}, timeout);
   call->request.add(protocol::site_name, name);
   call->request.add(protocol::link_cursor, cursor);
   return client_.impl_->run<LinkProgress>(std::move(call));

@@ -22,7 +22,7 @@ class LinkCommands(sites_harness.SitesTest):
         self.assertIn("resume", east.kvcli("link", "wait", code=1).stderr)
         east.kvcli("link", "resume", "west")
         with west.relay.cut():
-            self.assertIn("from west", east.kvcli("-t", "1s", "link", "wait", "--for", "1s", code=6).stderr)
+            self.assertIn("from west", east.kvcli("link", "wait", "--for", "1s", code=6).stderr)
         east.wait()
 
         east.kvcli("item", "put", "chat", "1", "only here")

@@ -14,6 +14,7 @@ namespace starling::cli {
 namespace {
 
 constexpr std::size_t listed_differences_max = 100;
+constexpr std::chrono::milliseconds wait_call_max = 30s;
 
 std::string pending_text(const api::LinkProgress& progress) {
   std::vector<std::string> links;
@@ -56,11 +57,13 @@ ExitCode wait_for_links(Session& session, api::Client& client, const LinkArgumen
   const auto has_time = [&] {
     return arguments.wait_max == 0ms || std::chrono::steady_clock::now() - began < arguments.wait_max;
   };
+  const auto timeout =
+      arguments.wait_max == 0ms ? wait_call_max : std::clamp(arguments.wait_max, 1000ms, wait_call_max);
   Progress progress("partitions", 3s);
-  auto reached = api::Links(client).wait(arguments.name);
+  auto reached = api::Links(client).wait(arguments.name, {}, timeout);
   while (reached && !reached->pending.empty() && has_time()) {
     progress.show_share(std::nullopt, pending_text(*reached));
-    reached = api::Links(client).wait(arguments.name, reached->cursor);
+    reached = api::Links(client).wait(arguments.name, reached->cursor, timeout);
   }
   progress.clear();
   if (!reached) return report_link_error(reached.error());
