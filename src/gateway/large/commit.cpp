@@ -14,6 +14,7 @@
 #include "gateway/large/chunk_write.hpp"
 #include "gateway/large/cleanup.hpp"
 #include "gateway/large/find_end.hpp"
+#include "gateway/tasks/requests.hpp"
 
 namespace starling::gateway::large {
 
@@ -28,19 +29,24 @@ std::uint64_t shared_write_id(const UploadId& upload, const port::PutRequest& pu
   return single_write | hash64(encode(upload) + terms) >> 12;
 }
 
-/// Records that a majority holds the manifest, and continues. A read that meets a lagging replica repairs it.
-void record_landing(Task& task, const UploadId& upload, const ring::Key& key, int reads_left, const Then<>& then) {
+/// Records that a majority holds the manifest, and continues.
+void record_landing(Task& task, const UploadId& upload, const Then<>& then) {
+  task.get(Purpose::optional, key_of_entry(upload), {}, [=, &task](port::GetReply&& read) {
+    auto entry = join_entries(read.values);
+    // After a second commit, this manifest says nothing about the other write, which may be in flight.
+    if (!entry || !entry->has_one_commit()) return then();
+    if (entry->bytes <= task.gateway().inline_bytes_max) return then();  // stored whole, without a manifest
+    entry->landed = true;
+    task.put(Purpose::optional, {.key = key_of_entry(upload), .value = encode(*entry), .context = read.context},
+             [then](auto&&) { then(); });
+  });
+}
+
+/// Does the same if a read shows it. A read that meets a lagging replica repairs it.
+void look_for_landing(Task& task, const UploadId& upload, const ring::Key& key, int reads_left, const Then<>& then) {
   task.get(Purpose::optional, key, {QuorumLevel::Kind::quorum}, [=, &task](port::GetReply&& value) {
-    if (!value.unanimous && reads_left > 1) return record_landing(task, upload, key, reads_left - 1, then);
-    if (!value.unanimous || !refers_to(value, upload)) return then();
-    task.get(Purpose::optional, key_of_entry(upload), {}, [=, &task](port::GetReply&& read) {
-      auto entry = join_entries(read.values);
-      // After a second commit, the manifest that was read says nothing about the other write, which may be in flight.
-      if (!entry || !entry->has_one_commit()) return then();
-      entry->landed = true;
-      task.put(Purpose::optional, {.key = key_of_entry(upload), .value = encode(*entry), .context = read.context},
-               [then](auto&&) { then(); });
-    });
+    if (!value.unanimous && reads_left > 1) return look_for_landing(task, upload, key, reads_left - 1, then);
+    value.unanimous&& refers_to(value, upload) ? record_landing(task, upload, then) : then();
   });
 }
 
@@ -144,7 +150,8 @@ void finish_commit(Task& task, const UploadId& upload, const ring::Key& key, por
   if (!std::holds_alternative<port::PutReply>(reply)) return task.finish_with(std::move(reply));
   // The value is written, so no later failure may reach the client as an error.
   task.on_failure = [&task, written = std::get<port::PutReply>(std::move(reply))] { task.finish_with(written); };
-  record_landing(task, upload, key, reads_max, task.on_failure);
+  if (!small_level(task.gateway(), key, task.options())) return record_landing(task, upload, task.on_failure);
+  look_for_landing(task, upload, key, reads_max, task.on_failure);
 }
 
 void write_once(Task& task, const UploadId& upload, port::PutRequest request) {

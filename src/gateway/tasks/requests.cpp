@@ -1,6 +1,7 @@
 #include "gateway/tasks/requests.hpp"
 
 #include "base/ensure.hpp"
+#include "gateway/tasks/atomic_items.hpp"
 
 namespace starling::gateway {
 
@@ -72,6 +73,16 @@ void add_delay(wire::AtomicOperation& operation, std::uint64_t delay_ms) {
   constexpr std::uint64_t late_ms = 1000;
   if (operation.request_id != 0 && (operation.retry_age_ms || delay_ms >= late_ms))
     operation.retry_age_ms = operation.retry_age_ms.value_or(0) + delay_ms;
+}
+
+std::optional<QuorumLevel> small_level(const Gateway& gateway, const ring::Key& key, const Options& options) {
+  using enum QuorumLevel::Kind;
+  if (ring::is_register(key.kind) || is_atomic_item(gateway, key)) return std::nullopt;
+  if (options.sloppy) return QuorumLevel{one};
+  QuorumLevel w = options.w;
+  if (w.kind == standard) w = gateway.access.policy().defaults_of(key.bucket()).w;
+  if (w.kind == standard) w = gateway.levels().second;
+  return w.kind == one || w.kind == number ? std::optional(w) : std::nullopt;
 }
 
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then) {

@@ -23,6 +23,9 @@ inline bool gets_handles(Caller::Via via, const Options& options) {
 
 inline bool reads_first(const op::Put& put) { return put.precondition || (put.read_first && !put.context); }
 
+/// Returns the level of a write that may need less than a majority.
+std::optional<QuorumLevel> small_level(const Gateway& gateway, const ring::Key& key, const Options& options);
+
 /// Reads the key of a write. An unconditional write that accepts fewer replicas than a quorum falls back to as few.
 void read_for_write(Task& task, const op::Put& put, Then<port::ClientReply&&> then);
 

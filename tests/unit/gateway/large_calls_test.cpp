@@ -316,6 +316,8 @@ TEST_CASE("a commit on slow disks still records that its manifest has landed, so
     if (put == nullptr || put->timeout.value_or(2s) >= 1s) return std::nullopt;
     return Error{ErrorCode::in_doubt, "a commit takes a second"};
   };
+  SUBCASE("the replicas keep in step") {}
+  SUBCASE("every read meets the replica that lags") { beside.node.unanimous = false; }
   upload(beside, "film", pattern(2000));
   const auto is_final = [](const auto& stored) {
     if (ring::classify(stored.first) != ring::KeyKind::upload_entry) return false;
