@@ -66,17 +66,19 @@ HttpRequest keyed(const HttpRequest& request) { return request.with("Idempotency
 
 constexpr const char* with_uuid = "&request_id=7c9e6679-7425-40de-944b-e07fc1f90ae7";
 
-/// Repeats an overwrite of "k" at a lone replica that has missed both it and a newer write. Returns the final value.
-Bytes value_after_lone_repeat(const HttpRequest& overwrite) {
+/// Repeats a write of "k" at a lone replica that has missed both it and a newer write. Returns the final value.
+Bytes value_after_lone_repeat(const HttpRequest& write) {
   IdempotencyScene scene;
+  REQUIRE(scene.http(0, {"PUT", "/v1/kv/k?w=all", "first"}).status == 200);
   scene.world.host(2).kill();
   scene.world.run_for(10s);
-  REQUIRE(scene.http(0, overwrite).status == 200);
+  REQUIRE(scene.http(0, write).status == 200);
   REQUIRE(scene.http(0, {"PUT", "/v1/kv/k?replace", "new"}).status == 200);
+  scene.world.run_for(10min);
   for (HostIndex host = 0; host < 2; ++host) scene.world.host(host).kill();
   scene.world.host(2).start();
   scene.world.run_for(30s);
-  scene.http(2, overwrite);
+  scene.http(2, write);
   scene.restart_all();
   return scene.value("/v1/kv/k?r=all");
 }
@@ -216,8 +218,20 @@ TEST_CASE("a small quorum does not let an Idempotency-Key write twice") {
 }
 
 // Released programs expect this write to work on a lone replica, which cannot tell it from a first attempt.
-TEST_CASE("a small quorum does not let a UUID without an age write twice" * doctest::should_fail()) {
-  CHECK(value_after_lone_repeat({"PUT", std::string("/v1/kv/k?replace&w=one") + with_uuid, "old"}) == "new");
+TEST_CASE("a small quorum does not let a UUID without an age write twice") {
+  const std::string target = std::string("/v1/kv/k?w=one") + with_uuid;
+  CHECK(value_after_lone_repeat({"PUT", target + "&replace", "old"}) == "new");
+  CHECK(value_after_lone_repeat({"PUT", target + "&replace&sloppy", "old"}) == "new");
+  CHECK(value_after_lone_repeat({"PUT", target, "old"}) == "new");
+  CHECK(value_after_lone_repeat({"DELETE", target}) == "new");
+}
+
+TEST_CASE("a key takes thousands of writes with w=one and a UUID while a replica is down") {
+  IdempotencyScene scene;
+  scene.world.host(2).kill();
+  for (int id = 1; id <= 2000; ++id)
+    REQUIRE(scene.http(id % 2, {"PUT", fmt::format("/v1/kv/k?replace&w=one&request_id={:032}", id), "v"}).status ==
+            200);
 }
 
 TEST_CASE("a write with an Idempotency-Key needs only the replicas of its key") {

@@ -24,24 +24,14 @@ Bytes record_name(const std::string& user, const IdempotencyKey& key, const Writ
                      terms.key.bytes);
 }
 
-/// Returns the level of a write that may need less than a majority.
-std::optional<QuorumLevel> small_level(const Gateway& gateway, const ring::Key& key, const Options& options) {
-  using enum QuorumLevel::Kind;
-  if (ring::is_register(key.kind) || is_atomic_item(gateway, key)) return std::nullopt;
-  if (options.sloppy) return QuorumLevel{one};
-  QuorumLevel w = options.w;
-  if (w.kind == standard) w = gateway.access.policy().defaults_of(key.bucket()).w;
-  if (w.kind == standard) w = gateway.levels().second;
-  return w.kind == one || w.kind == number ? std::optional(w) : std::nullopt;
-}
-
 /// Returns a refusal as in doubt, unless it is about the request itself and so holds for every attempt.
 Error doubted(Error error) {
   using enum ErrorCode;
   if (error.code == in_doubt || error.code == invalid || error.code == unsupported || error.code == bad_context)
     return error;
-  return {in_doubt, fmt::format("this attempt failed, but another may have been applied: send it again. {} {}",
-                                name_of(error.code), error.message)};
+  auto message = fmt::format("this attempt failed, but another may have been applied: send it again. {} {}",
+                             name_of(error.code), error.message);
+  return {in_doubt, std::move(message), retry_after_ms(error)};
 }
 
 }  // namespace
@@ -214,6 +204,9 @@ Options IdempotentWrite::options() const {
   if (options.request_id == 0 || !keeps_id)
     options.request_id = single_write | hash_words(record_key_.token.value, terms_.fingerprint) >> 12;
   options.delay_ms += elapsed_ms();
+  // Attempts without a majority can miss each other. Each runs as a retry, whose retry record makes them one in a join.
+  if (key_.is_request_id && names_single_write(options.request_id) && small_level(task_.gateway(), terms_.key, options))
+    options.retry_age_ms = options.retry_age_ms.value_or(0);
   if (!is_retry_) return options;
   // The core adds the two. Only the first shortens a TTL, which an estimate must not do.
   const std::uint64_t stated_ms = options.retry_age_ms.emplace(options_.retry_age_ms.value_or(0));

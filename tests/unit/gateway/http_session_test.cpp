@@ -121,6 +121,14 @@ TEST_CASE("an overload says how long to wait, in whole seconds and in millisecon
   CHECK(has(body_of(answer), R"("retry_after_ms":240)"));
 }
 
+TEST_CASE("a batch with an Idempotency-Key that is in doubt after an overload still says how long to wait") {
+  HttpClient client;
+  client.send(request("POST /v2/batch/put", "Idempotency-Key: a\r\n", R"([{"key": "a", "value": "1"}])"));
+  const std::string answer = client.answer_with(port::Failure{{ErrorCode::overloaded, "the disk", 1240}, {}});
+  CHECK(has(body_of(answer), "IN_DOUBT"));
+  CHECK(field_of(answer, "Retry-After") == "2");
+}
+
 TEST_CASE("a client that closes its side with its last request is answered") {
   HttpClient client;
   client.send(request("GET /v1/kv/a") + request("GET /v1/kv/b"));

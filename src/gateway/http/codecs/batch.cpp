@@ -93,7 +93,8 @@ class BatchCodec final : public Codec {
     // A client that sends the header decides by the status alone whether to repeat a request.
     if (server_error_ && is_v2() && request_.has("idempotency-key")) {
       if (!endpoint_.method->writes()) return error_response(*server_error_);
-      return error_response({ErrorCode::in_doubt, "not all items of the batch are done: " + server_error_->message});
+      return error_response({ErrorCode::in_doubt, "not all items of the batch are done: " + server_error_->message,
+                             std::max(server_error_->retry_after_ms, retry_after_ms(*server_error_))});
     }
     Response response(200, lines_ ? "application/x-ndjson" : "application/json", Bytes(lines_ ? "" : R"({"items":[)"));
     for (Item& item : items_) response.body.emplace_back(std::move(item.text));

@@ -28,7 +28,7 @@ Response error_response(const Error& error, std::span<const NodeId> acked) {
 
 Response error_response(std::uint16_t status, const Error& error, std::span<const NodeId> acked) {
   Response response = json_response(status, json_of_error(error, acked));
-  const std::uint32_t wait_ms = retry_after_ms(error);
+  const std::uint32_t wait_ms = error.code == ErrorCode::in_doubt ? error.retry_after_ms : retry_after_ms(error);
   if (wait_ms == 0) return response;
   return std::move(response).with("Retry-After", std::to_string((wait_ms + 999) / 1000));
 }
