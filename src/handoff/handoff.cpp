@@ -20,6 +20,7 @@ void Handoff::start(const View& view, port::Outbox& out) {
 
 void Handoff::on_hint_left(const View& view, port::Outbox& out) {
   hint_left_ = true;
+  if (owed_.empty() && !first_hint_) first_hint_ = view.now;
   if (!awake_) arm(view, out);
 }
 
@@ -92,7 +93,8 @@ void Handoff::on_counts(const storage::CountHintsAnswer& answer, const View& vie
                "from the replica that took it. Check this node's disk");
   owed_ = {answer.counts.begin(), answer.counts.end()};
   std::erase_if(owed_since_, [&](const auto& entry) { return !owed_.contains(entry.first); });
-  for (const auto& [target, count] : owed_) owed_since_.try_emplace(target, view.now);
+  for (const auto& [target, count] : owed_) owed_since_.try_emplace(target, first_hint_.value_or(view.now));
+  first_hint_.reset();
   std::erase_if(deliveries_, [&](const auto& entry) { return entry.second.idle() && !owed_.contains(entry.first); });
   Step now = step(view, out);
   for (const auto& [target, count] : owed_) deliveries_.try_emplace(target, target).first->second.begin(count, now);

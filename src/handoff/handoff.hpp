@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/random.hpp"
@@ -64,6 +65,7 @@ class Handoff {
   std::uint64_t damaged_payloads_{};
   port::Ticket counting_;
   port::Ticket timer_;
+  std::optional<Instant> first_hint_;  ///< when one was left while none was owed, until it is counted
   bool awake_{};
   bool hint_left_{};  ///< since the last look
 };

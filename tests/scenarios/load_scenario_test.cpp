@@ -44,9 +44,10 @@ TEST_CASE("load: status warns of two zones, since the loss of one takes a quorum
 TEST_CASE("load: status says for how long a member has lagged") {
   Scene scene(1, 3);
   scene.world.host(2).kill();
+  scene.world.run_for(10s);
   scene.put(0, 0);
   measure_for(scene.world, 0, 20s);
-  CHECK(warns_of(scene.world, 0, "has lagged for"));
+  CHECK(warns_of(scene.world, 0, "has lagged for 19 s"));
   scene.world.host(2).start();
   measure_for(scene.world, 0, 20s);
   CHECK_FALSE(warns_of(scene.world, 0, "has lagged for"));
