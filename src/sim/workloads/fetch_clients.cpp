@@ -48,14 +48,15 @@ HttpRequest FetchClients::with_new_key(HttpRequest request) {
 
 void FetchClients::add_to(Counter& counter) {
   const std::uint64_t addend = std::uint64_t{1} << (bits_per_add * counter.adds.size());
-  send(counter.adds.emplace_back(Write{with_new_key({"POST", fmt::format("{}&add={}", counter.target, addend)})}));
+  const HttpRequest add{"POST", fmt::format("{}&add={}", counter.target, addend)};
+  send(counter.adds.emplace_back(Write{with_new_key(add), world_.now()}));
 }
 
 void FetchClients::write_and_replace(Replacement& key) {
   HttpRequest put{"PUT", key.target, "first"};
   if (random_.chance(1, 2)) put.target += "&replace";
   if (random_.chance(1, 4)) put = put.with("If-None-Match", "*");
-  key.first.request = with_new_key(put);
+  key.first = {with_new_key(put), world_.now()};
   attempt(key.first.request, [this, &key](const HttpResponse&) {
     attempt({"GET", key.target}, [this, &key](const HttpResponse& read) {
       if (read.status == 200) replace(key, read.header("Starling-Context"));
@@ -130,7 +131,7 @@ void FetchClients::check(const Counter& counter, const HttpResponse& read, const
   for (const Write& add : counter.adds) {
     const std::uint64_t times = digits % (1U << bits_per_add);
     digits >>= bits_per_add;
-    judge(times == 1 || (times == 0 && !add.acknowledged),
+    judge(add, times == 1 || (times == 0 && !add.acknowledged),
           fmt::format("{} has counted {} times", add.request.target, times), clocks);
   }
 }
@@ -140,14 +141,20 @@ void FetchClients::check(const Replacement& key, const HttpResponse& read, const
   const Write& last = key.second.request.verb.empty() ? key.first : key.second;
   if (!last.acknowledged) return;
   const Bytes shown = read.status == 404 ? Bytes() : read.body;
-  judge(shown == last.request.body,
+  judge(key.first, shown == last.request.body,
         fmt::format("{} holds '{}', not '{}'", key.first.request.target, shown, last.request.body), clocks);
 }
 
-void FetchClients::judge(bool holds, const std::string& fault, const Clocks& clocks) {
-  if (!holds && std::ranges::count(clocks.faults, Exemption::wrong_clocks, &Clocks::Fault::kind) > 0)
+void FetchClients::judge(const Write& write, bool holds, const std::string& fault, const Clocks& clocks) {
+  const auto may_forget = [&](const Loss& loss) {
+    return loss.may_go_unnoticed() && std::max(loss.until, loss.shows) >= write.began;
+  };
+  const auto may_misdate = [&](const Clocks::Fault& one) {
+    return one.kind == Exemption::wrong_clocks && one.until >= write.began;
+  };
+  if (!holds && std::ranges::any_of(clocks.faults, may_misdate))
     return verdict_.coverage.excuse("idempotency", Exemption::wrong_clocks);
-  if (!holds && std::ranges::any_of(world_.losses(), &Loss::may_go_unnoticed))
+  if (!holds && std::ranges::any_of(world_.losses(), may_forget))
     return verdict_.coverage.excuse("idempotency", Exemption::unnoticed_rollback);
   verdict_.coverage.judge("idempotency");
   if (!holds) verdict_.report("idempotency", 0, fault);

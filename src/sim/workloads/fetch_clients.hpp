@@ -33,6 +33,7 @@ class FetchClients {
 
   struct Write {
     HttpRequest request;
+    Instant began{};
     bool acknowledged{};
   };
   struct Counter {
@@ -59,7 +60,8 @@ class FetchClients {
 
   void check(const Counter& counter, const HttpResponse& read, const Clocks& clocks);
   void check(const Replacement& key, const HttpResponse& read, const Clocks& clocks);
-  void judge(bool holds, const std::string& fault, const Clocks& clocks);
+  /// Only a fault that lasted beyond the beginning of the write can excuse it.
+  void judge(const Write& write, bool holds, const std::string& fault, const Clocks& clocks);
 
   World& world_;
   Random random_;
