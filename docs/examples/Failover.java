@@ -156,7 +156,7 @@ public final class Failover {
     try {
       if (args.length < 2) throw new IllegalArgumentException("usage: java Failover.java CUSTOMER URL...");
       var nodes = Arrays.stream(args).skip(1).map(URI::create).toList();
-      var shop = new Failover(nodes, "shop", System.getenv("STARLING_TOKEN"), System.getenv("STARLING_CA"));
+      var shop = new Failover(nodes, "shop", System.getenv("STARLING_TOKEN"), System.getenv("SSL_CERT_FILE"));
       System.out.println("orders: " + shop.add("orders/" + args[0], 1));
       System.out.println("wishes: " + new String(shop.update("wishes/" + args[0], Failover::withTea), UTF_8));
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {

@@ -6,9 +6,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -34,27 +31,10 @@ var ErrInDoubt = errors.New("in doubt")
 
 // Client reads and writes the keys of one bucket. It is safe for concurrent use.
 type Client struct {
-	nodes         []string
-	bucket, token string
-	http          *http.Client
+	Nodes         []string     // at least one URL
+	Bucket, Token string       // both may be empty
+	HTTP          http.Client  // its Transport can name a CA
 	current       atomic.Int32 // the index of the node to try first
-}
-
-// NewClient takes at least one URL. The token and the name of the CA's PEM file may be empty.
-func NewClient(nodes []string, bucket, token, caFile string) (*Client, error) {
-	transport := &http.Transport{TLSClientConfig: &tls.Config{}, MaxIdleConnsPerHost: 64}
-	if caFile != "" {
-		pem, err := os.ReadFile(caFile)
-		if err != nil {
-			return nil, err
-		}
-		transport.TLSClientConfig.RootCAs = x509.NewCertPool()
-		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s has no PEM certificate", caFile)
-		}
-	}
-	client := &http.Client{Transport: transport, Timeout: attemptTimeout}
-	return &Client{nodes: nodes, bucket: bucket, token: token, http: client}, nil
 }
 
 // Add adds to an atomic counter, and returns the sum.
@@ -93,7 +73,7 @@ func (c *Client) Update(ctx context.Context, key string, merge func([][]byte) []
 
 // path puts the key into the query, where even ".." arrives unchanged.
 func (c *Client) path(kind, key string) string {
-	return "/v2/" + kind + "/-?" + url.Values{"bucket": {c.bucket}, "key": {key}}.Encode()
+	return "/v2/" + kind + "/-?" + url.Values{"bucket": {c.Bucket}, "key": {key}}.Encode()
 }
 
 // request tries the nodes in turn, and decodes the JSON of the first success into result.
@@ -103,23 +83,20 @@ func (c *Client) request(ctx context.Context, method, path string, header http.H
 		return err
 	}
 	// All attempts have the same id. The name is in lower case, or net/http would resend writes without telling us.
-	header["idempotency-key"] = []string{hex.EncodeToString(id[:])}
-	if c.token != "" {
-		header.Set("Authorization", "Bearer "+c.token)
+	header["idempotency-key"] = []string{fmt.Sprintf("%x", id)}
+	if c.Token != "" {
+		header.Set("Authorization", "Bearer "+c.Token)
 	}
-	deadline, backoff, inDoubt := time.Now().Add(retryPeriod), 50*time.Millisecond, false
-	for {
+	deadline, inDoubt := time.Now().Add(retryPeriod), false
+	for backoff := 50 * time.Millisecond; ; backoff += 50 * time.Millisecond {
 		node := c.current.Load()
-		retry, pause, err := c.attempt(ctx, method, strings.TrimSuffix(c.nodes[node], "/")+path, header, body, result)
+		retry, pause, err := c.attempt(ctx, method, strings.TrimSuffix(c.Nodes[node], "/")+path, header, body, result)
 		if retry {
 			inDoubt = method != "GET" // a later refusal says nothing about this attempt
-			c.current.CompareAndSwap(node, (node+1)%int32(len(c.nodes)))
+			c.current.CompareAndSwap(node, (node+1)%int32(len(c.Nodes)))
 			pause += backoff + backoff*time.Duration(id[0])/256 // random, so that clients do not return together
 		}
 		if retry && pause < time.Until(deadline) {
-			if backoff < time.Second/2 {
-				backoff *= 2
-			}
 			select {
 			case <-time.After(pause):
 				continue
@@ -137,12 +114,14 @@ func (c *Client) request(ctx context.Context, method, path string, header http.H
 // attempt sends a request once. If that fails, it also returns whether to retry, and how long to wait at least.
 func (c *Client) attempt(ctx context.Context, method, target string, header http.Header, body []byte, result any) (
 	retry bool, wait time.Duration, err error) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
 	if err != nil {
 		return false, 0, err
 	}
 	request.Header = header
-	response, err := c.http.Do(request)
+	response, err := c.HTTP.Do(request)
 	if err != nil {
 		return true, 0, err
 	}
@@ -179,10 +158,7 @@ func main() {
 		log.Fatal("usage: go run failover.go CUSTOMER URL...")
 	}
 	ctx, customer := context.Background(), os.Args[1]
-	shop, err := NewClient(os.Args[2:], "shop", os.Getenv("STARLING_TOKEN"), os.Getenv("STARLING_CA"))
-	if err != nil {
-		log.Fatal(err)
-	}
+	shop := Client{Nodes: os.Args[2:], Bucket: "shop", Token: os.Getenv("STARLING_TOKEN")}
 	orders, err := shop.Add(ctx, "orders/"+customer, 1)
 	if err != nil {
 		log.Fatal(err)

@@ -173,8 +173,8 @@ class CompiledExample(Example):
         login = self.add_user(node, "shop", "--write", "shop")
         ca = self.root / "ca.pem"
         ca.write_text(self.kvcli(node, "security", "ca").stdout)
-        self.assertIn("UNAUTHENTICATED", run(*self.command, f"https://{node.http}", STARLING_CA=ca).stderr)
-        self.assert_succeeds(f"https://{node.http}", STARLING_CA=ca, STARLING_TOKEN=login.token)
+        self.assertIn("UNAUTHENTICATED", run(*self.command, f"https://{node.http}", SSL_CERT_FILE=ca).stderr)
+        self.assert_succeeds(f"https://{node.http}", SSL_CERT_FILE=ca, STARLING_TOKEN=login.token)
 
     def test_the_guide_shows_the_output(self):
         self.assertRegex((DOCS / "develop/go-and-java.md").read_text(), rf"\$ .*{self.source.name} .*\n{OUTPUT}")
