@@ -15,7 +15,7 @@ subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
   'idempotency_scenario', 'events_scenario', 'homes_scenario', 'reconcile_scenario', 'zones_scenario', 'falsified_sites',
-  'feed_scenario', 'link_status']
+  'feed_scenario', 'link_status', 'link_pull']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',
