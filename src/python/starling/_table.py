@@ -171,7 +171,7 @@ METHODS = {
     "link.remove": Method("once", "cluster", direction="choice", timeout_ms="duration"),
     "link.wait": Method("reads", "cluster", name="bytes", cursor="bytes", timeout_ms="duration"),
     "link.verify": Method("idempotent", "cluster", name="bytes", cursor="bytes", repair="flag", timeout_ms="duration"),
-    "link.promote": Method("once", "cluster", buckets="list", all="flag", from="bytes", force="flag",
+    "link.promote": Method("once", "cluster", buckets="list", all="flag", **{"from": "bytes"}, force="flag",
                            timeout_ms="duration"),
     "feed.add": Method("once", "cluster", user="bytes", timeout_ms="duration"),
     "feed.remove": Method("once", "cluster", timeout_ms="duration"),

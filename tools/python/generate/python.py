@@ -1,5 +1,6 @@
 """Writes the Python client's method table, and its asyncio client."""
 
+import keyword
 import re
 import textwrap
 
@@ -48,9 +49,14 @@ ASYNC_FORMS = {
 METHOD = re.compile(r"^    def (?P<name>\w+)(?P<signature>.*?\) -> )(?P<body>.*?)(?=^ {0,4}\S|\Z)", re.M | re.S)
 
 
+def argument(option: Row) -> str:
+    if keyword.iskeyword(option.name):
+        return f'**{{"{option.name}": "{option.type}"}}'
+    return f'{option.name}="{option.type}"'
+
+
 def table_row(method: Row) -> str:
-    options = "".join(f', {option.name}="{option.type}"' for option in method.options
-                      if option not in method.parameters)
+    options = "".join(f", {argument(option)}" for option in method.options if option not in method.parameters)
     start = f'    "{method.name}": Method('
     return textwrap.fill(f'"{method.effect}", "{method.target}"{options}),', 120, initial_indent=start,
                          subsequent_indent=" " * len(start)) + "\n"
