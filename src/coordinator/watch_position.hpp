@@ -40,9 +40,9 @@ struct WatchPosition {
   struct Findings {
     History history;
     WallTime time;
-    bool holds_known{};    ///< together they have all of `known`
-    bool heard_all{};      ///< every replica has answered
-    bool lacks_deletes{};  ///< none of those that are read can name all deletes outside `covered`
+    bool holds_known{};         ///< together they have all of `known`
+    bool heard_all{};           ///< every replica has answered
+    bool lacks_deletes{};       ///< none of those that are read can name all deletes outside `covered`
     bool keeps_history = true;  ///< false while positions must have the form of 0.5.0
   };
 

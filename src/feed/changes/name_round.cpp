@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "causal/abbreviation.hpp"
+#include "feed/survey.hpp"
 
 namespace starling::feed::changes {
 
@@ -68,7 +69,7 @@ struct NameCollector {
     const auto is_decided = [this](const PartitionNames& names) {
       if (!names.has_majority()) return is_late && (names.rings_differ || names.is_postponed);
       // A start from now should skip every done write, and only all replicas together can tell which are done.
-      const bool starts = names.search.names_max == 0 && names.seen_by(names.majority()) != names.held;
+      const bool starts = names.search.names_max == 0 && names.seen_by_majority() != names.held;
       return is_late || (!starts && is_conclusive(names));
     };
     if (then && (awaited == 0 || std::ranges::all_of(round.partitions, is_decided)))
@@ -83,14 +84,10 @@ struct NameCollector {
 
 }  // namespace
 
-causal::Seen PartitionNames::seen_by(std::size_t count) const {
-  std::vector<causal::Seen> by_more_than(count);
-  for (const ReplicaNames& answer : answers) {
-    for (std::size_t others = count - 1; others > 0; --others)
-      by_more_than[others].join(by_more_than[others - 1].intersection(answer.seen));
-    by_more_than.front().join(answer.seen);
-  }
-  return by_more_than.back();
+causal::Seen PartitionNames::seen_by_majority() const {
+  std::vector<causal::Seen> sets;
+  for (const ReplicaNames& answer : answers) sets.push_back(answer.seen);
+  return common_dots(sets, majority);
 }
 
 void find_names(Runner& runner, std::vector<wire::NameSearch> searches, const wire::ChangeFilter& filter,
@@ -102,7 +99,7 @@ void find_names(Runner& runner, std::vector<wire::NameSearch> searches, const wi
   for (wire::NameSearch& search : searches) {
     const auto replicas = runner.ring().preference_list(search.partition);
     for (const NodeId node : replicas) by_node[node].push_back(partitions.size());
-    partitions.push_back({std::move(search), replicas.size()});
+    partitions.push_back({std::move(search), replicas.size(), majority_of(replicas)});
   }
   collector->awaited = by_node.size();
   for (const auto& entry : by_node) {

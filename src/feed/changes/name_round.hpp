@@ -21,13 +21,13 @@ struct ReplicaNames {
 
 /// The answers of a partition's replicas to one search.
 struct PartitionNames {
-  std::size_t majority() const { return replicas / 2 + 1; }
-  bool has_majority() const { return answers.size() >= majority(); }
-  /// Returns the dots that at least so many of the answers have.
-  causal::Seen seen_by(std::size_t count) const;
+  bool has_majority() const { return answers.size() >= majority; }
+  /// Returns the dots that a majority of the replicas has reported.
+  causal::Seen seen_by_majority() const;
 
   wire::NameSearch search;
   std::size_t replicas{};
+  std::size_t majority{};
   std::vector<ReplicaNames> answers{};  ///< first those that can name all deletes, and then as they have arrived
   causal::Seen held{};                  ///< the union of their `seen`
   bool rings_differ{};                  ///< a replica has another version of the partition

@@ -53,7 +53,7 @@ wire::NameSearch PartitionPass::search(std::uint32_t names_max, const ring::Ring
 bool PartitionPass::check(const PartitionNames& names, const port::View& view) {
   if (!names.has_majority()) {
     error = Error{ErrorCode::unavailable, fmt::format("{} of {} replicas of partition {} must answer, and too few can",
-                                                      names.majority(), names.replicas, id.value)};
+                                                      names.majority, names.replicas, id.value)};
     return false;
   }
   const LineageId lineage = view.ring.lineages().empty() ? LineageId{} : view.ring.lineages().back();
@@ -67,7 +67,7 @@ bool PartitionPass::check(const PartitionNames& names, const port::View& view) {
   return !cause;
 }
 
-void PartitionPass::skip_to_now(const PartitionNames& names) { advance({.seen = names.seen_by(names.majority())}); }
+void PartitionPass::skip_to_now(const PartitionNames& names) { advance({.seen = names.seen_by_majority()}); }
 
 void PartitionPass::open(const PartitionNames& names) {
   ensure(position.is_new(), "only a first pass is opened");
@@ -76,7 +76,7 @@ void PartitionPass::open(const PartitionNames& names) {
 
 std::optional<NamedPage> PartitionPass::take_names(PartitionNames names) {
   NamedPage page;
-  for (ReplicaNames& answer : std::span(names.answers).first(names.majority())) {
+  for (ReplicaNames& answer : std::span(names.answers).first(names.majority)) {
     std::ranges::move(std::exchange(answer.keys, {}), std::back_inserter(page.keys));
     const bool ends_earlier = page.reached.bytes.empty() || answer.complete_to < page.reached;
     if (!answer.complete_to.bytes.empty() && ends_earlier) page.reached = answer.complete_to;
@@ -95,7 +95,7 @@ std::optional<NamedPage> PartitionPass::take_names(PartitionNames names) {
 port::StatesRequest PartitionPass::states_request(const NamedPage& page) const {
   port::StatesRequest request{.keys = page.keys};
   if (!last_key().empty()) request.after = ring::Key::from_bytes(last_key()).value();
-  for (const ReplicaNames& answer : std::span(page.names.answers).first(page.names.majority()))
+  for (const ReplicaNames& answer : std::span(page.names.answers).first(page.names.majority))
     request.replicas.push_back(answer.node);
   return request;
 }

@@ -76,9 +76,10 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
     std::vector<PlannedSearch> planned;
     if (is_late()) return planned;
     for (PartitionPass& pass : batch_.partitions) {
+      const bool starts = pass.position.is_new() && !pass.error;
+      if (starts && options_.start != Start::skip && loading++ >= backlogs_max) continue;
       if (!may_deliver(pass)) {
-        const bool may_start = pass.position.is_new() && !pass.error;
-        if (may_start && (options_.start == Start::skip || loading++ < backlogs_max)) planned.push_back({&pass, 0});
+        if (starts) planned.push_back({&pass, 0});
       } else if (!is_full() && !pass.has_backlog()) {
         planned.push_back({&pass, std::min(changes_left_, probe_names)});
       } else if (!is_full() && backlogs > 0) {
