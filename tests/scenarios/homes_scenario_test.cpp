@@ -1,6 +1,7 @@
 // Atomic keys at linked sites: their copies, and the moves of their homes.
 #include <doctest/doctest.h>
 
+#include "sim/workloads/feed_reader.hpp"
 #include "sites/homes/first_homes.hpp"
 #include "sites_scene.hpp"
 
@@ -10,7 +11,7 @@ namespace {
 struct HomesScene : SitesScene {
   using Kind = wire::AtomicOperation::Kind;
 
-  explicit HomesScene(std::size_t count = 2) : SitesScene(count) {}
+  explicit HomesScene(std::size_t count = 2, const WorldConfig& config = small_site()) : SitesScene(count, config) {}
   ~HomesScene() { CHECK(problems() == ""); }
 
   static ring::Key key(BytesView name, BytesView bucket = "b") { return ring::Key::make_atomic(bucket, name).value(); }
@@ -38,6 +39,23 @@ struct HomesScene : SitesScene {
     isolate(1);
     run_for(30s);
     REQUIRE((refuses(0) && refuses(1)));
+  }
+  void restart(SiteIndex at) {
+    kill(at);
+    world(at).start_all();
+    REQUIRE(run_until([&] { return world(at).all_ready(); }, 60s));
+  }
+  /// Delays the home's answers to the copiers, but not the rest of the link.
+  void delay_copies(Duration delay) {
+    wan().delay_of_answer = [delay](BytesView payload) {
+      const auto answer = wire::decode_site_message(payload);
+      return answer && std::holds_alternative<wire::SiteChangesReply>(answer->message) ? delay : Duration();
+    };
+  }
+  void declare_atomic_items(SiteIndex at) {
+    for (const std::optional<bool> kind : {std::optional<bool>(), std::optional(true)})
+      succeeded(ask(at, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::set_bucket,
+                                             .bucket = {.bucket = "b", .atomic_items = kind, .kind_change = 1}}}));
   }
 
   template <class T>
@@ -147,6 +165,122 @@ TEST_CASE_FIXTURE(HomesScene, "a delete that was reaped during a suspension reac
   run_for(15s);
   wait_all();
   CHECK_FALSE(read(1, key("k")).found());
+}
+
+TEST_CASE_FIXTURE(HomesScene, "the age of a saved position counts neither as lag nor as loss") {
+  link_all();
+  run_for(2min);
+  delay_copies(3s);
+  restart(1);
+  for (int n = 0; n < 40; ++n, run_for(250ms))
+    for (const port::LinkStatus& link : succeeded(request<port::StatusReply>(1, port::StatusRequest{})).links)
+      REQUIRE(link.lag_ms.value_or(0) < 30'000);
+  kill(0);
+  run_for(20s);
+  restart(1);
+  const std::string refusal = promote(1).error().message;
+  CHECK(std::stoi(refusal.substr(refusal.find("last ") + 5)) < 60);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "tombstones wait for copies that are behind the rest of their link") {
+  for (const char* name : {"kept", "deleted"}) write(0, key(name));
+  link_all();
+  const std::uint64_t compared = noticed(1, port::NoticeKind::copies_compared);
+  delay_copies(1h);
+  erase(0, key("deleted"));
+  run_for(5min);
+  restart(0);
+  delay_copies({});
+  wait_all();
+  CHECK_FALSE(read(1, key("deleted")).found());
+  CHECK(noticed(1, port::NoticeKind::copies_compared) == compared);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "copies and feeds follow a home that was rolled back, although its dots return") {
+  for (const char* name : {"changed", "deleted"}) write(0, key(name), "before");
+  link_all();
+  const Snapshot before = snapshot(0);
+  SUBCASE("the snapshot knows the actors") {}
+  SUBCASE("they are newer") { restart(0); }
+  for (const char* name : {"changed", "created"}) write(0, key(name), "lost");
+  erase(0, key("deleted"));
+  wait_all();
+  Verdict verdict;
+  FeedReader reader{world(0), 1, verdict};
+  REQUIRE(reader.poll(0));
+
+  delay_copies(1h);
+  roll_back(before);
+  run_for(30s);
+  delay_copies({});
+  wait_all();
+  for (const char* name : {"changed", "deleted"}) CHECK(read(1, key(name)).value == "before");
+  CHECK_FALSE(read(1, key("created")).found());
+  for (int polls = 0; !reader.poll(0); ++polls) REQUIRE(polls < 10);
+  CHECK(reader.compare(0) == "");
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a lease that was renewed during a cut returns to its copy") {
+  link_all();
+  succeeded(operate(0, key("lease"), {.kind = Kind::put, .value = "me", .ttl_ms = 20'000}));
+  wait_all();
+  isolate(1);
+  const auto renewed = succeeded(operate(0, key("lease"), {.kind = Kind::touch, .ttl_ms = 600'000}));
+  run_for(2min);
+  CHECK_FALSE(read(1, key("lease")).found());
+  mend_all();
+  CHECK_FALSE(succeeded(promote(1)).forced);
+  CHECK(read(1, key("lease")).version == renewed.version);
+  CHECK(read(1, key("lease")).expires == renewed.expires);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a site must declare a bucket's atomic items before it becomes their home") {
+  const ring::Key item = ring::Key::make_item("b", "jobs", "1").value().atomic_item();
+  declare_atomic_items(0);
+  write(0, item);
+  link_all();
+  succeeded(promote(1, {.buckets = {"other"}}));
+  const auto refused = promote(1);
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().message.contains("--items atomic"));
+  declare_atomic_items(1);
+  succeeded(promote(1));
+  CHECK(read(1, item).found());
+}
+
+TEST_CASE("a bucket's first atomic key survives if it is written while the link is added") {
+  for (const SiteIndex writer : {0, 1}) {
+    for (const Duration delay : {500ms, 700ms, 900ms, 1100ms}) {
+      HomesScene scene;
+      scene.wan().round_trip = 200ms;
+      const port::LinkAddRequest add{
+          .name = Wan::name_of(0), .endpoint = Wan::endpoint_of(0), .home = writer == 0 ? "here" : ""};
+      scene.ask(1, add, [](const auto&) {});
+      scene.run_for(delay);
+      const auto written = scene.operate(writer, scene.key("k"), {.kind = HomesScene::Kind::put, .value = "v"});
+      scene.run_for(5s);
+      scene.link_all();
+      for (const SiteIndex at : {0, 1}) CHECK((!written || scene.read(at, scene.key("k")).found()));
+    }
+  }
+}
+
+TEST_CASE("a first copy loads few partitions at a time") {
+  WorldConfig config{.hosts = 1};
+  config.node.partitions = 64;
+  HomesScene scene(2, config);
+  scene.wan().round_trip = 160ms;
+  for (int n = 0; n < 1000; ++n) scene.write(0, scene.key(std::to_string(n)), Bytes(4000, 'x'));
+  scene.wan().delay_of_answer = [&](BytesView payload) {
+    const auto answer = wire::decode_site_message(payload).value();
+    if (const auto* reply = std::get_if<wire::SiteChangesReply>(&answer.message)) {
+      const auto is_loading = [](const wire::PartitionChanges& page) { return !page.reached.empty(); };
+      CHECK(std::ranges::count_if(reply->partitions, is_loading) <= 16);
+    }
+    return 2s;  // keeps the replies small
+  };
+  REQUIRE(scene.link({0, 1}));
+  scene.run_for(60s);
 }
 
 TEST_CASE("three sites keep their own buckets, and follow a move between two of them") {

@@ -121,7 +121,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     homes::plan_homes(runner_, source_, chosen, on_success(&LinkAddition::subscribe));
   }
 
-  void subscribe(const ring::Homes& planned) {
+  void subscribe(const homes::Plan& planned) {
     planned_ = planned;
     call_for_client(runner_, source_.endpoint, source_.id, wire::SiteHello{.subscribe = true},
                     on_success(&LinkAddition::agree_homes));
@@ -150,7 +150,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
   homes::Source source_;
   feed::Callback<port::LinkAddReply> then_;
   std::vector<std::string> members_;
-  ring::Homes planned_;
+  homes::Plan planned_;
   port::LinkAddReply reply_;
 };
 

@@ -50,7 +50,8 @@ std::vector<wire::Copied> Copier::progress() {
 std::uint64_t Copier::copied_ms(PartitionId partition) const {
   if (selection_.empty()) return exchanged_ms_;
   const auto found = partitions_.find(partition);
-  if (found == partitions_.end() || !found->second->position) return 0;
+  // The saved time of an idle partition can be days old. Taken for the lag, it would suspend the link.
+  if (found == partitions_.end() || found->second->epoch == Epoch()) return 0;
   return std::min(exchanged_ms_, found->second->position->time_ms);
 }
 
@@ -61,10 +62,9 @@ std::optional<Error> Copier::problem() const {
   return exchange_error_;
 }
 
-void Copier::resync(std::optional<PartitionId> only) {
-  for (auto& [id, partition] : partitions_)
-    if (!only || only == id)
-      partition = std::make_shared<Partition>(Partition{.id = id, .position = CopyPosition(), .is_unsaved = true});
+void Copier::resync(PartitionId id) {
+  if (partitions_.contains(id))
+    partitions_[id] = std::make_shared<Partition>(Partition{.id = id, .position = CopyPosition(), .is_unsaved = true});
 }
 
 void Copier::follow_ring() {
@@ -238,7 +238,8 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, w
 
 void Copier::on_failure(Partition& partition, Error error) {
   partition.error = std::move(error);
-  ++partition.failures;
+  // If the home is lost, a promotion needs the last time to state the loss, also after a restart.
+  if (++partition.failures == 1) partition.is_unsaved = true;
   partition.read_at = runner_.now() + failure_pause;
 }
 

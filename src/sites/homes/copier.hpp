@@ -33,7 +33,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
   // See Service.
   std::uint64_t copied_ms(PartitionId partition) const;
   std::optional<Error> problem() const;
-  void resync(std::optional<PartitionId> only);
+  void resync(PartitionId id);
 
  private:
   static constexpr std::uint32_t reply_bytes_min = 16 * 1024;
@@ -43,7 +43,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
     PartitionId id;
     std::optional<CopyPosition> position{};  ///< unset until it is loaded
     ring::Key row{};                         ///< set by row_of()
-    Epoch epoch{};                           ///< as in wire::Copied
+    Epoch epoch{};                           ///< as in wire::Copied; zero until this node has made a whole pass
     bool uses_row{};                         ///< its position is being loaded or saved
     bool is_unsaved{};
     /// What the end of the feed's present pass will prove; nothing if another node began it. Unset between passes.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "base/printable.hpp"
@@ -19,8 +20,10 @@ void list_stored_buckets(feed::Runner& runner, const OnBuckets& then) {
   const auto on_measured = [then](Result<storage::MeasureBucketsAnswer> measured) {
     if (!measured) return then(std::unexpected(measured.error()));
     wire::AtomicBucketsReply reply;
-    for (const storage::BucketSize& size : measured->buckets)
+    for (const storage::BucketSize& size : measured->buckets) {
       if (size.atomic) reply.buckets.push_back(size.bucket);
+      if (size.atomic && size.items) reply.with_items.push_back(size.bucket);
+    }
     then(std::move(reply));
   };
   // No range is excluded, because its estimated share could hide a bucket with few keys.
@@ -51,12 +54,21 @@ OnBuckets claiming(ClusterId site, const ring::Homes& homes, const feed::Callbac
   };
 }
 
-void ask_claims(feed::Runner& runner, const Source& source, const feed::Callback<Claims>& then) {
+/// Returns a plan that has only the claims.
+void ask_claims(feed::Runner& runner, const Source& source, const feed::Callback<Plan>& then) {
   constexpr Duration members_wait = 10s;
+  const auto add_own = [&runner, then](const Result<Claims>& theirs) {
+    if (!theirs) return then(std::unexpected(theirs.error()));
+    const auto finish = [theirs, then](const Result<Claims>& own) {
+      if (!own) return then(std::unexpected(own.error()));
+      then(Plan{*own, *theirs});
+    };
+    list_atomic_buckets(runner, claiming(runner.ring().cluster(), own_homes(runner), finish));
+  };
   call_homes(runner, source, {.adds_link = true}, [=, &runner](Result<SourceHomes> theirs) {
     if (!theirs) return then(std::unexpected(theirs.error()));
     runner.call({.endpoint = source.endpoint, .wait = members_wait}, source.id, wire::AtomicBuckets{},
-                claiming(source.id, theirs->homes, then));
+                claiming(source.id, theirs->homes, add_own));
   });
 }
 
@@ -69,6 +81,56 @@ std::unexpected<Error> contested(const std::vector<Bytes>& buckets, std::string_
                   "or '--home {}'. The other site's atomic keys in such buckets are replaced",
                   names, link_name, ring::own_site_name));
 }
+
+/// Its steps run in the order in which they are written. Once both sites have the homes, neither writes a bucket that
+/// it gives up, so a second listing is final. No link exists yet that could replace a key.
+class Agreement : public std::enable_shared_from_this<Agreement> {
+ public:
+  Agreement(feed::Runner& runner, Source source, Plan plan, feed::Callback<ring::Homes> then)
+      : runner_(runner), source_(std::move(source)), plan_(std::move(plan)), then_(std::move(then)) {}
+
+  void change_source() {
+    call_homes(runner_, source_, {.homes = ring::encode(plan_.homes), .adds_link = true},
+               std::bind_front(&Agreement::change_sink, shared_from_this()));
+  }
+
+ private:
+  void change_sink(const Result<SourceHomes>& theirs) {
+    if (!theirs) return then_(std::unexpected(theirs.error()));
+    agreed_ = theirs->homes;
+    if (plan_.sink.homes.is_shared() && plan_.source.homes.is_shared()) return then_(agreed_);
+    change_homes(runner_, {agreed_, own_homes(runner_)}, {}, std::bind_front(&Agreement::list, shared_from_this()));
+  }
+
+  void list(const Result<port::PolicyReply>& changed) {
+    if (!changed) return then_(std::unexpected(changed.error()));
+    ask_claims(runner_, source_, std::bind_front(&Agreement::check, shared_from_this()));
+  }
+
+  void check(Result<Plan> present) {
+    if (!present) return then_(std::unexpected(present.error()));
+    plan_.sink.buckets.merge(present->sink.buckets);
+    plan_.source.buckets.merge(present->source.buckets);
+    if (choose_homes(plan_.sink, plan_.source, plan_.chosen, source_.name) == plan_.homes) return then_(agreed_);
+    if (plan_.source.homes.is_shared()) return detach_sink();
+    const ring::Homes at_source{{agreed_.highest_term() + 1, source_.id}};
+    call_homes(runner_, source_, {.homes = ring::encode(at_source)},
+               [self = shared_from_this()](const Result<SourceHomes>&) { self->detach_sink(); });
+  }
+
+  /// A cluster without another site takes all its buckets back with any unconditional change.
+  void detach_sink() {
+    change_homes(runner_, {}, {}, [then = then_](const Result<port::PolicyReply>&) {
+      then(fail(ErrorCode::unavailable, "a bucket has just got its first atomic keys: repeat the command"));
+    });
+  }
+
+  feed::Runner& runner_;
+  Source source_;
+  Plan plan_;
+  feed::Callback<ring::Homes> then_;
+  ring::Homes agreed_;
+};
 
 }  // namespace
 
@@ -113,23 +175,17 @@ Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<Clust
 }
 
 void plan_homes(feed::Runner& runner, const Source& source, std::optional<ClusterId> chosen,
-                feed::Callback<ring::Homes> then) {
-  ask_claims(runner, source, [=, &runner](Result<Claims> theirs) {
-    if (!theirs) return then(std::unexpected(theirs.error()));
-    const auto choose = [=](Result<Claims> own) {
-      if (!own) return then(std::unexpected(own.error()));
-      then(choose_homes(*own, *theirs, chosen, source.name));
-    };
-    list_atomic_buckets(runner, claiming(runner.ring().cluster(), own_homes(runner), choose));
+                feed::Callback<Plan> then) {
+  ask_claims(runner, source, [=](const Result<Plan>& claims) {
+    if (!claims) return then(claims);
+    const auto homes = choose_homes(claims->sink, claims->source, chosen, source.name);
+    if (!homes) return then(std::unexpected(homes.error()));
+    then(Plan{claims->sink, claims->source, chosen, *homes});
   });
 }
 
-void agree_homes(feed::Runner& runner, const Source& source, const ring::Homes& planned,
-                 feed::Callback<ring::Homes> then) {
-  call_homes(runner, source, {.homes = ring::encode(planned), .adds_link = true}, [then](Result<SourceHomes> agreed) {
-    if (!agreed) return then(std::unexpected(agreed.error()));
-    then(std::move(agreed->homes));
-  });
+void agree_homes(feed::Runner& runner, const Source& source, Plan plan, feed::Callback<ring::Homes> then) {
+  std::make_shared<Agreement>(runner, source, std::move(plan), std::move(then))->change_source();
 }
 
 void serve_atomic_buckets(feed::Feed& feed) {

@@ -23,13 +23,20 @@ struct Claims {
 Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<ClusterId> chosen,
                                  std::string_view link_name);
 
-/// Asks both sites for their claims, and returns choose_homes(). It changes nothing, and needs no consumer.
-void plan_homes(feed::Runner& runner, const Source& source, std::optional<ClusterId> chosen,
-                feed::Callback<ring::Homes> then);
-/// Has the source, which must know its consumer, adopt the planned homes. Returns the homes to merge into this site's,
-/// in the same change of the policy that adds the link.
-void agree_homes(feed::Runner& runner, const Source& source, const ring::Homes& planned,
-                 feed::Callback<ring::Homes> then);
+/// The arguments and the result of choose_homes().
+struct Plan {
+  Claims sink{};
+  Claims source{};
+  std::optional<ClusterId> chosen{};
+  ring::Homes homes{};
+};
+
+/// Asks both sites for their claims, and chooses the homes. It changes nothing, and needs no consumer.
+void plan_homes(feed::Runner& runner, const Source& source, std::optional<ClusterId> chosen, feed::Callback<Plan> then);
+/// Has both sites adopt the planned homes; the source must know its consumer. Returns the homes for the change of the
+/// policy that adds the link. If a bucket has gained its first atomic keys meanwhile and would lose them, each site
+/// that was on its own takes its buckets back, and the function fails with `unavailable`.
+void agree_homes(feed::Runner& runner, const Source& source, Plan plan, feed::Callback<ring::Homes> then);
 
 /// Answers wire::AtomicBuckets.
 void serve_atomic_buckets(feed::Feed& feed);

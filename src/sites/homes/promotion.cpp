@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "base/planted.hpp"
+#include "base/printable.hpp"
 #include "sites/homes/ask_members.hpp"
 #include "sites/homes/exchange.hpp"
 
@@ -149,7 +151,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
 
 std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
   if (copied_ms == 0) return "any of its atomic keys, since the copies here are not known to be complete";
-  return fmt::format("its atomic writes of the last {} s, and the locks that they took",
+  return fmt::format("its atomic writes of the last {} s, and the locks that they took or renewed",
                      time.ago(copied_ms) / 1000 + 1);
 }
 
@@ -158,6 +160,24 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   Promotion(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then)
       : runner_(runner), request_(std::move(request)), then_(std::move(then)) {}
 
+  /// Looks for copies of atomic items that this site's clients could not see, and would replace by plain items.
+  void start(const std::map<NodeId, wire::AtomicBucketsReply>& stored) {
+    std::set<Bytes> with_items;
+    for (const auto& [node, reply] : stored) with_items.insert(reply.with_items.begin(), reply.with_items.end());
+    for (const Bytes& bucket : with_items) {
+      const bool is_declared = runner_.ring().policy().defaults_of(bucket).atomic_items;
+      const bool is_named = request_.buckets.empty() || std::ranges::count(request_.buckets, bucket) > 0;
+      if (is_declared || !is_named || !moves(sites().homes.of(bucket))) continue;
+      const std::string fault = fmt::format(
+          "'{0}' has atomic items that this site does not show: run 'kvcli bucket set {0} --items atomic' here",
+          printable(bucket));
+      if (!request_.force) return then_(fail(ErrorCode::invalid, "bucket " + fault));
+      reply_.warnings.push_back("Bucket " + fault + ".");
+    }
+    advance();
+  }
+
+ private:
   /// Takes over from the next site, or answers.
   void advance() {
     const std::optional<ClusterId> site = next_site();
@@ -183,8 +203,13 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     std::make_shared<Handover>(runner_, home, request_.buckets, on_handed_over)->start(timeout);
   }
 
- private:
   const ring::Sites& sites() const { return runner_.ring().policy().sites; }
+
+  /// Returns whether a requested bucket with this home is to move.
+  bool moves(const ring::Home& home) const {
+    return !home.is_open_at(runner_.ring().cluster()) &&
+           (request_.from.empty() || request_.from == sites().name_of(home.site));
+  }
 
   /// Returns the home of a requested bucket that this site cannot write.
   std::optional<ClusterId> next_site() const {
@@ -196,9 +221,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       for (const auto& [bucket, home] : homes.buckets) requested.push_back(home);
     }
     for (const ring::Home& home : requested)
-      if (!home.is_open_at(runner_.ring().cluster()) &&
-          (request_.from.empty() || request_.from == sites().name_of(home.site)))
-        return home.site;
+      if (moves(home)) return home.site;
     return std::nullopt;
   }
 
@@ -264,7 +287,8 @@ void promote(feed::Runner& runner, port::PromoteRequest request, feed::Callback<
   auto allowed = ring::check_administrator(runner.ring().policy(), request.requester);
   if (allowed) allowed = check_promotion(request, runner.ring().policy().sites);
   if (!allowed) return then(std::unexpected(allowed.error()));
-  std::make_shared<Promotion>(runner, std::move(request), std::move(then))->advance();
+  const auto promotion = std::make_shared<Promotion>(runner, std::move(request), std::move(then));
+  ask_members(runner, wire::AtomicBuckets{}, std::bind_front(&Promotion::start, promotion));
 }
 
 }  // namespace starling::sites::homes

@@ -41,8 +41,8 @@ std::optional<Error> Service::problem(ClusterId source) const {
   return copier != nullptr ? copier->problem() : std::nullopt;
 }
 
-void Service::resync(ClusterId source, std::optional<PartitionId> only) {
-  if (Copier* copier = find(source)) copier->resync(only);
+void Service::resync(ClusterId source, PartitionId partition) {
+  if (Copier* copier = find(source)) copier->resync(partition);
 }
 
 void Service::promote(port::PromoteRequest request, feed::Callback<port::PromoteReply> then) {

@@ -22,7 +22,7 @@ class Service {
  public:
   Service(feed::Feed& feed, std::uint64_t boot_nonce);
 
-  /// Takes one assignment for each link. Call it about every second, and after each change of the ring.
+  /// Takes one assignment for each link. Call it about every second.
   void poll(const std::vector<Assignment>& assignments);
 
   /// Returns the time of `source` up to which the partition's copies have its atomic writes, or 0 if that is unknown.
@@ -30,8 +30,8 @@ class Service {
   std::uint64_t copied_ms(ClusterId source, PartitionId partition) const;
   /// Returns why the copies from `source` do not advance at present.
   std::optional<Error> problem(ClusterId source) const;
-  /// Compares this node's partitions with `source` again, and repairs their copies.
-  void resync(ClusterId source, std::optional<PartitionId> only = {});
+  /// Compares the partition with `source` again and repairs its copies, if this node is its puller.
+  void resync(ClusterId source, PartitionId partition);
 
   void promote(port::PromoteRequest request, feed::Callback<port::PromoteReply> then);
 

@@ -19,7 +19,7 @@ struct Source {
 struct Assignment {
   Source source;
   std::vector<PartitionId> partitions;  ///< of which it is the puller
-  bool running{};                       ///< false while the link is paused or refused
+  bool running{};                       ///< false while the link is paused
 };
 
 }  // namespace starling::sites::homes
