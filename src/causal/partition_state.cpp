@@ -7,6 +7,7 @@
 #include "base/planted.hpp"
 #include "causal/retry.hpp"
 #include "causal/retry_record.hpp"
+#include "causal/site_actor.hpp"
 
 namespace starling::causal {
 namespace {
@@ -37,11 +38,11 @@ void PartitionState::doubt_if_issued(std::uint64_t counter) {
   if (counter > counter_) doubt_actor();
 }
 
-Dot PartitionState::issue(const VersionVector& context, Random& random) {
+Dot PartitionState::issue(const VersionVector& context, Random& random, ClusterId site) {
   doubt_if_issued(context[actor_]);
-  if (!actor_ || counter_ == counter_max) {
-    do actor_ = ActorId{random.nonzero()};
-    while (seen_.max(actor_) != 0 || context[actor_] != 0);
+  if (!actor_ || counter_ == counter_max || (site && !is_of_site(actor_, site))) {
+    do actor_ = site ? actor_of_site(site, random.next()) : ActorId{random.nonzero()};
+    while (!actor_ || seen_.max(actor_) != 0 || context[actor_] != 0);
     counter_ = 0;
   }
   const Dot dot{actor_, ++counter_};
@@ -68,7 +69,7 @@ void PartitionState::join_seen(const Seen& other) {
 std::optional<ActorId> PartitionState::actor() const { return actor_ ? std::optional(actor_) : std::nullopt; }
 
 PutOutcome apply_put(PartitionState& state, Object stored, const VersionVector& client_context, Sibling sibling,
-                     Random& random) {
+                     Random& random, ClusterId site) {
   Object filled = fill(std::move(stored), state.seen());
   if (sibling.request != 0) {
     const auto earlier =
@@ -80,7 +81,7 @@ PutOutcome apply_put(PartitionState& state, Object stored, const VersionVector& 
   }
   // The row is a witness like any other: it may know of dots that a damaged state has forgotten.
   state.observe(filled);
-  const Dot dot = state.issue(client_context, random);
+  const Dot dot = state.issue(client_context, random, site);
   sibling.dot = dot;
   return {.filled = put(std::move(filled), client_context, std::move(sibling)), .dot = dot};
 }

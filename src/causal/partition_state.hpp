@@ -28,8 +28,9 @@ class PartitionState {
   void doubt_actor();
 
   /// Issues the next dot, minting an actor where there is none, or where `context` or the counter's
-  /// end shows that the present one must not go on. The dot is in `seen` afterwards.
-  Dot issue(const VersionVector& context, Random& random);
+  /// end shows that the present one must not go on. The dot is in `seen` afterwards. In a linked cluster,
+  /// `site` is its id, and the actor is one of that site (site_actor.hpp).
+  Dot issue(const VersionVector& context, Random& random, ClusterId site = {});
 
   /// Takes note of dots that arrived from elsewhere. An object that knows more of our own actor
   /// than we do puts it in doubt: amnesia must be noticed on every merge, not only on our own puts
@@ -66,7 +67,7 @@ struct PutOutcome {
   Dot record{};  ///< of the retry record, if the caller has added one
 };
 PutOutcome apply_put(PartitionState& state, Object stored, const VersionVector& client_context, Sibling sibling,
-                     Random& random);
+                     Random& random, ClusterId site = {});
 
 /// The transition of a merge with a *filled* object (decode_filled_object). Returns the filled
 /// object to keep (strip it), whether the row differs from what was stored, and whether `state` differs

@@ -131,9 +131,8 @@ void Sweep::on_stored(port::Ticket ticket, Result<storage::Answer>& answer, cons
   pass_->position = std::move(found.resume_after);
   early_repair_.on_searched(found, view, out);
   run(view, out, [&](port::Step& step) {
-    std::erase_if(found.rows, [&](const auto& row) {
-      return !reaches_majority_of(row.key, view) || waits_for_link(row, view);
-    });
+    std::erase_if(found.rows,
+                  [&](const auto& row) { return !reaches_majority_of(row.key, view) || waits_for_link(row, view); });
     batch_.begin(std::move(found.rows), step);
     // A backlog must shrink even under load, so only a search that leads to nothing is followed by a pause.
     next_search_ = batch_.idle() && pass_->position ? view.now + port::rest_after(view.now - search_began_) : view.now;

@@ -17,7 +17,7 @@ struct ReapedDots {
   causal::VersionVector internal{};   ///< all other tombstones
   /// Plain deletes that only another site can miss. Here they have left a row, or had no value to remove.
   causal::VersionVector for_sites{};
-  causal::VersionVector imported{};  ///< has an entry for each actor of which an offer has brought dots
+  causal::VersionVector imported{};  ///< has an entry for each foreign actor of which an offer has brought dots
 
   /// Returns the bounds for a `seen` of which any tombstone may have been reaped.
   static ReapedDots all_of(const causal::Seen& seen);

@@ -11,7 +11,9 @@
 #include "causal/retry_record.hpp"
 #include "ring/ring.hpp"
 #include "storage/access.hpp"
+#include "storage/boot_record.hpp"
 #include "storage/kept_state.hpp"
+#include "storage/records.hpp"
 #include "storage/row.hpp"
 
 namespace starling::storage {
@@ -253,6 +255,9 @@ Result<> Shard::load_states() {
     slot(partition).state = snapshots_.resolve(partition, std::move(kept->state));
     slot(partition).going = kept->going;
   }
+  const auto ring = load_sealed_record(*engine_, ring_record);
+  if (!ring) return std::unexpected(ring.error());
+  learn_site(*ring);
   if (auto loaded = load_reaped(); !loaded) return loaded;
   if (auto loaded = replaced_.spilled().load(*engine_); !loaded) return loaded;
   return verification_.load(*engine_);

@@ -211,6 +211,10 @@ class Shard {
   Outcome<void> merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items);
   MergeLinkedAnswer::Partition take_offer(const MergeLinked::Partition& page);
   void adopt_met_offers(PartitionId partition);
+  /// Makes the readers of registers start again if this site has issued one of these dots, which no replica has.
+  void note_lost_writes(PartitionId partition, const causal::Seen& unclaimed);
+  /// Sets `site_` from an encoded ring.
+  void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.
   void adopt_pulled(const MergePage& page);
   void adopt(PartitionId partition, const causal::Seen& seen);
@@ -286,6 +290,7 @@ class Shard {
   DigestCache digests_;
   ItemChanges item_changes_;
   ChangeCache changes_;
+  ClusterId site_;    ///< this cluster, if the saved ring links it with another
   ClusterId origin_;  ///< of the rows that a link is merging
   ReplacedWrites replaced_;
   std::uint64_t reaped_ms_{};  ///< as in WriteMemory; durable

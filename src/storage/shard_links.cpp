@@ -8,6 +8,8 @@
 #include "base/planted.hpp"
 #include "base/printable.hpp"
 #include "causal/codec.hpp"
+#include "causal/site_actor.hpp"
+#include "ring/ring.hpp"
 #include "storage/change_search.hpp"
 #include "storage/shard.hpp"
 
@@ -33,7 +35,19 @@ Error naming(const ring::Key& key, Error error) {
   return error;
 }
 
+causal::Seen dots_of_site(const causal::Seen& dots, ClusterId site) {
+  causal::Seen own;
+  for (const auto& [actor, counters] : dots.actors())
+    if (causal::is_of_site(actor, site)) own.join(actor, counters);
+  return own;
+}
+
 }  // namespace
+
+void Shard::learn_site(BytesView ring) {
+  const auto decoded = ring::decode_ring(ring);
+  site_ = decoded && decoded->policy().sites.has_other_site() ? decoded->cluster() : ClusterId();
+}
 
 Shard::Outcome<Answer> Shard::execute(const MergeLinked& linked) {
   std::vector<Token> tokens;
@@ -84,10 +98,27 @@ MergeLinkedAnswer::Partition Shard::take_offer(const MergeLinked::Partition& pag
     reaped_.raise(page.partition, {.for_sites = offer->reaped});
     slot.offers.add(*offer);
   }
-  if (!page.unclaimed.empty()) slot.offers.waive(page.unclaimed);
+  if (!page.unclaimed.empty()) {
+    note_lost_writes(page.partition, page.unclaimed);
+    slot.offers.waive(page.unclaimed);
+  }
   adopt_met_offers(page.partition);
   return {.is_behind = !slot.offers.empty(),
           .lacking = offer ? offer->relayed.without(slot.state.seen()) : causal::Seen()};
+}
+
+/// Registers do not come back with their dots, so a reader would keep values that the site has lost. The loss therefore
+/// counts as a reaped delete, under a made-up dot that is the same at each replica.
+void Shard::note_lost_writes(PartitionId partition, const causal::Seen& unclaimed) {
+  Slot& slot = this->slot(partition);
+  const causal::Seen lost = dots_of_site(unclaimed, site_);
+  if (slot.state.seen().covers(lost)) return;
+  causal::Seen loss;
+  loss.add({causal::actor_of_site(site_, hash64(causal::encode(lost.maxima()))), 1});
+  reaped_.raise(partition, {.items = loss.base(), .registers = loss.base()});
+  ++slot.missed_deletes;
+  changes_.forget(partition);
+  adopt(partition, loss);
 }
 
 /// The partition stays verified: it has applied every delete among these dots, or a comparison's tombstone for it.
@@ -95,7 +126,8 @@ void Shard::adopt_met_offers(PartitionId partition) {
   Slot& slot = this->slot(partition);
   while (const auto offer = slot.offers.take_met(slot.state.seen())) {
     ensure(!slot.going, "a partition that is being dropped adopts nothing");
-    reaped_.raise(partition, ReapedDots::importing(offer->seen.without(slot.state.seen())));
+    const causal::Seen gained = offer->seen.without(slot.state.seen());
+    reaped_.raise(partition, ReapedDots::importing(gained.without(dots_of_site(gained, site_))));
     if (offer->compared) changes_.forget(partition);
     if (planted(Bug::offer_unverifies)) verification_.invalidate(partition);
     adopt(partition, offer->seen);

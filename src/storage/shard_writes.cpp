@@ -10,6 +10,7 @@
 #include "causal/retry.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
+#include "storage/boot_record.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
@@ -140,10 +141,10 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
     // On a full disk these are put once more.
     const bool repeats = put.may_use_reserve || ring::precedes_delete(put.key);
     causal::Sibling sibling = repeats ? put.sibling : std::move(put.sibling);
-    outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_);
+    outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_, site_);
   }
   if (needs_record(put, outcome.filled)) {
-    outcome.record = state.issue(outcome.filled.context, random_);
+    outcome.record = state.issue(outcome.filled.context, random_, site_);
     causal::add_retry_record(outcome.filled, outcome.record, request, hlc, found_nothing);
   }
   outcome.repeated &= put.base.empty() && !outcome.record.actor;  // the join and the record must be stored
@@ -341,6 +342,7 @@ Shard::Outcome<Answer> Shard::execute(const SaveRecord& save) {
     return Result<Answer>(fail(ErrorCode::invalid, fmt::format("\"{}\" is no name for a record", save.name)));
   if (auto saved = save_sealed_record(*engine_, save.name, save.bytes); !saved)
     return std::unexpected(std::move(saved.error()));
+  if (save.name == ring_record) learn_site(save.bytes);
   return Done{};
 }
 

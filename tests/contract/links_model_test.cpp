@@ -17,6 +17,7 @@ class SitesModel {
  public:
   explicit SitesModel(std::uint64_t seed) : random_(seed), waits_for_links_(seed % 3 == 0) {
     for (std::size_t i = 0; i < sites * replicas; ++i) stores_.emplace_back(storage::Durability::full, random_.next());
+    for (std::size_t i = 0; i < stores_.size(); ++i) join_site(stores_[i], id_of(i / replicas));
     for (const char* name : {"a", "b", "c", "d"}) keys_.push_back(named(name));
     keys_.push_back(ring::Key::from_bytes(ring::join_names(ring::reserved_bucket, "c1")).value());
     const bool is_mesh = seed % 2 == 0;

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "causal/site_actor.hpp"
 #include "contract/linked_shards.hpp"
 #include "storage/records.hpp"
 
@@ -83,6 +84,51 @@ FOR_EACH_DISK("a replica does not adopt the dot of its own site's chunk from ano
   CHECK(merge_linked(source, back.last_page()).lacking.empty());
   pull_within_site(other, source);
   CHECK(rows_of(other) == 1);
+}
+
+FOR_EACH_DISK("a retry must mind its own site's write that only another site has received and replaced") {
+  auto [writer, other_site, peer] = LinkedShards();
+  for (LinkedStore* replica : {&writer, &peer}) join_site(*replica, source_site);
+  const causal::Dot stranded = replace_value(writer, "a", "1").dot;
+  pull_link(other_site, writer);
+  replace_value(other_site, "a", "2");
+  pull_link(peer, other_site);
+  const storage::WriteMemory memory = ask<storage::GetAnswer>(peer, storage::Get{here, named("a"), 1}).write;
+  CHECK(std::ranges::count(memory.unreceived, stranded.actor, &storage::UnreceivedActor::actor) == 1);
+}
+
+FOR_EACH_DISK("a cluster takes actors of its site once it is linked") {
+  LinkedStore store;
+  CHECK_FALSE(causal::is_of_site(replace_value(store, "a", "1").dot.actor, source_site));
+  join_site(store, source_site);
+  store.stop_and_start();
+  const ActorId actor = replace_value(store, "a", "2").dot.actor;
+  CHECK(causal::is_of_site(actor, source_site));
+  CHECK(replace_value(store, "a", "3").dot.actor == actor);
+}
+
+FOR_EACH_DISK("positions expire when a site gets back the dots of writes that it has lost") {
+  auto [source, sink, empty] = LinkedShards();
+  bool is_rolled_back = false;
+  SUBCASE("the site itself") { is_rolled_back = true; }
+  SUBCASE("a third site") {}
+  join_site(source, source_site);
+  join_site(empty, is_rolled_back ? source_site : ClusterId{3});
+  for (const char* value : {"1", "2"}) replace_value(source, "a", value);
+  const causal::Seen position = survey(source).seen;
+  changed_keys(empty, {});
+  pull_link(sink, source);
+  pull_link(empty, sink);
+  const storage::ChangedKeys found = changed_keys(empty, position, {.registers_only = true});
+  CHECK(found.lacks_deletes == is_rolled_back);
+  CHECK_FALSE(changed_keys(empty, found.seen).lacks_deletes);
+}
+
+FOR_EACH_DISK("a retry need not mind the writes that another site has made and replaced") {
+  auto [source, sink, other] = LinkedShards();
+  for (const char* value : {"1", "2"}) replace_value(source, "a", value);
+  pull_link(sink, source);
+  CHECK(ask<storage::GetAnswer>(sink, storage::Get{here, named("a"), 1}).write.unreceived.empty());
 }
 
 FOR_EACH_DISK("a reaped delete crosses by a resync, which spares the values that the source has not seen") {
