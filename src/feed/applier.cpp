@@ -15,8 +15,10 @@ constexpr std::uint64_t unanswered_bytes_max = 32 * 1024 * 1024;
 /// Pages share a message up to this size, so that requests can pass between two.
 constexpr std::uint64_t batch_bytes_max = 256 * 1024;
 
+}  // namespace
+
 /// The replicas' answers for one page.
-struct PageQuorum {
+struct Applier::PageQuorum {
   PartitionId partition;
   std::vector<ring::PreferenceList> lists{};  ///< each needs a majority
   std::set<NodeId> stored{};
@@ -54,8 +56,6 @@ struct PageQuorum {
     return !has_majorities([&](NodeId node) { return !refused.contains(node); });
   }
 };
-
-}  // namespace
 
 struct Applier::Round {
   ClusterId source;

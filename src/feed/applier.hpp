@@ -31,6 +31,7 @@ class Applier {
              std::function<void(std::vector<FailedPartition>)> then);
 
  private:
+  struct PageQuorum;
   struct Round;
   struct Batch;
 

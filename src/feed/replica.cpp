@@ -172,7 +172,8 @@ void Replica::list_held(storage::RemainingKeys keys, causal::Seen held, Callback
 void Replica::on_confirmed(NodeId, wire::ConsumerConfirmed report, const Callback<wire::Acknowledged>& then) {
   if (runner_.ring().policy().sites.find_consumer(report.consumer) != nullptr)
     for (wire::Confirmation& confirmation : report.confirmations)
-      if (check_owner(confirmation.partition)) progress_.confirm(report.consumer, std::move(confirmation));
+      if (check_owner(confirmation.partition))
+        progress_.confirm(report.consumer, std::move(confirmation), runner_.view().time.earliest.unix_ms);
   then(wire::Acknowledged{});
 }
 

@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "causal/site_actor.hpp"
 #include "feed/applier.hpp"
 #include "feed/survey.hpp"
 
@@ -16,6 +17,19 @@ namespace starling::feed {
 namespace {
 
 constexpr std::uint32_t site_reply_bytes_max = 8 * 1024 * 1024;
+constexpr std::size_t known_actors_max = 64;
+
+/// Returns the relayed dots that may be the sink's own. Only for these must it wait until all its replicas have
+/// answered.
+causal::Seen without_third_sites(const causal::Seen& relayed, const ring::Sites& sites, ClusterId sink) {
+  causal::Seen rest;
+  for (const causal::Seen::Entry& entry : relayed.actors()) {
+    const auto has_issued = [&](const ring::Link& link) { return causal::is_of_site(entry.first, link.cluster); };
+    if (causal::is_of_site(entry.first, sink) || std::ranges::none_of(sites.links, has_issued))
+      rest.join(entry.first, entry.second);
+  }
+  return rest;
+}
 
 /// Reads all partitions in rounds, and sleeps between them, until one has news or the wait is over.
 class PendingRead : public std::enable_shared_from_this<PendingRead> {
@@ -24,6 +38,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
               Callback<wire::SiteReadReply> then)
       : runner_(runner),
         writes_(writes),
+        sink_(sink),
         assumed_sites_(std::move(request.direct)),
         bytes_max_(std::min(request.bytes_max, site_reply_bytes_max)),
         deadline_(runner.now() + std::min(request.wait, write_wait_max)),
@@ -162,7 +177,9 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
         reply.postponed.push_back(id);
       } else if (partition.page) {
         total += bytes;
-        reply.pages.push_back(*std::move(partition.page));
+        wire::PartitionPage& page = reply.pages.emplace_back(*std::move(partition.page));
+        page.relayed = without_third_sites(page.relayed, runner_.ring().policy().sites, sink_);
+        omit_known_actors(page, partition.read.since);
       }
     }
     return reply;
@@ -170,6 +187,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
 
   Runner& runner_;
   WriteSignal& writes_;
+  const ClusterId sink_;
   std::vector<ClusterId> assumed_sites_;
   const std::uint32_t bytes_max_;
   const Instant deadline_;
@@ -185,6 +203,24 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
 void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::SiteRead request,
                    Callback<wire::SiteReadReply> then) {
   std::make_shared<PendingRead>(runner, writes, sink, std::move(request), std::move(then))->begin_round();
+}
+
+void omit_known_actors(wire::PartitionPage& page, const causal::Seen& since) {
+  const auto known = since.actors().first(std::min(since.actors().size(), known_actors_max));
+  const causal::Seen full = std::exchange(page.seen, {});
+  for (const causal::Seen::Entry& entry : full.actors()) {
+    if (const auto same = std::ranges::find(known, entry); same != known.end())
+      page.known_actors |= std::uint64_t{1} << (same - known.begin());
+    else
+      page.seen.join(entry.first, entry.second);
+  }
+}
+
+void restore_known_actors(wire::PartitionPage& page, const causal::Seen& since) {
+  for (const auto& [actor, dots] : since.actors()) {
+    if ((page.known_actors & 1) != 0) page.seen.join(actor, dots);
+    page.known_actors >>= 1;
+  }
 }
 
 }  // namespace starling::feed

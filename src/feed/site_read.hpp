@@ -10,4 +10,10 @@ namespace starling::feed {
 void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::SiteRead request,
                    Callback<wire::SiteReadReply> then);
 
+/// Shortens the page's `seen` by the actors that have the same dots in its read's `since`. A page often has only one
+/// row, whereas a partition gains actors with each crash and ring change.
+void omit_known_actors(wire::PartitionPage& page, const causal::Seen& since);
+/// Undoes omit_known_actors().
+void restore_known_actors(wire::PartitionPage& page, const causal::Seen& since);
+
 }  // namespace starling::feed

@@ -53,7 +53,7 @@ Result<Caller> identify_caller(const ring::Ring& ring, const wire::DecodedSiteMe
                 "the link was added with another user of the other site: give that user's login to 'kvcli link set'");
   if (consumer->paused)
     return fail(ErrorCode::denied,
-                fmt::format("the other site has suspended the link: run 'kvcli link resume {}' there", consumer->name));
+                fmt::format("the other site has paused the link: run 'kvcli link resume {}' there", consumer->name));
   return caller;
 }
 

@@ -5,8 +5,8 @@ node_sources = files('admission.cpp', 'chunk_pacer.cpp', 'cluster.cpp', 'events.
 # One library with the five modules that only the node calls, for the same reason as the protocols'.
 node_planted = [expiry_planted, health_planted, admin_planted, feed_planted, sites_planted]
 node_sound = static_library('node_sound', expiry_sources, health_sources, admin_sources, node_sources,
-  feed_sources, sites_sources,
   build_by_default: false, dependencies: protocols)
-node_lib = static_library('node', node_planted, objects: node_sound.extract_all_objects(recursive: false),
-  dependencies: protocols)
+node_lib = static_library('node', node_planted,
+  objects: [node_sound.extract_all_objects(recursive: false), sites_sound.extract_all_objects(recursive: false)],
+  cpp_args: callback_args, dependencies: protocols)
 node = declare_dependency(link_with: node_lib, dependencies: protocols)

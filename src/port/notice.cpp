@@ -83,8 +83,7 @@ std::string_view name_of(NoticeKind kind) {
     case NoticeKind::quorum_lost: return "quorum_lost";
     case NoticeKind::quorum_restored: return "quorum_restored";
   }
-  ensure(false, "a NoticeKind outside its enumeration");
-  return "";
+  ensure_failed("a NoticeKind outside its enumeration", std::source_location::current());
 }
 
 }  // namespace starling::port

@@ -6,9 +6,14 @@
 namespace starling::port {
 
 // A confirmation replaces the last one, because a consumer may have been rolled back.
-void SiteProgress::confirm(const std::string& consumer, wire::Confirmation confirmation) {
-  const PartitionId partition = confirmation.partition;
-  confirmations_[{consumer, partition}] = std::move(confirmation);
+void SiteProgress::confirm(const std::string& consumer, wire::Confirmation confirmation, std::uint64_t now_ms) {
+  Confirmed& known = confirmations_[{consumer, confirmation.partition}];
+  if (confirmation.delivered_ms >= known.copying_since_ms) {
+    known.copied = std::exchange(known.copying, confirmation.seen);
+    known.copying_since_ms = now_ms;
+  }
+  known.copying_since_ms = std::min(known.copying_since_ms, now_ms);  // the clocks may have been set back
+  known.last = std::move(confirmation);
 }
 
 void SiteProgress::deliver(ClusterId source, PartitionId partition, std::uint64_t time_ms) {
@@ -30,7 +35,7 @@ void SiteProgress::on_ring(const ring::Ring& ring, NodeId self) {
 
 const wire::Confirmation* SiteProgress::confirmation(const std::string& consumer, PartitionId partition) const {
   const auto found = confirmations_.find({consumer, partition});
-  return found != confirmations_.end() ? &found->second : nullptr;
+  return found != confirmations_.end() ? &found->second.last : nullptr;
 }
 
 std::uint64_t SiteProgress::delivered_ms(ClusterId source, PartitionId partition) const {
@@ -44,6 +49,8 @@ std::vector<causal::Seen> SiteProgress::witnesses(const ring::Ring& ring, Partit
     if (consumer.suspended || consumer.paused) continue;
     const wire::Confirmation* confirmed = confirmation(consumer.name, partition);
     all.push_back(confirmed != nullptr ? confirmed->seen : causal::Seen());
+    if (confirmed != nullptr && consumer.is_site() && ring.policy().sites.homes.has_home_at(ring.cluster()))
+      all.push_back(confirmations_.at({consumer.name, partition}).copied);
   }
   return all;
 }

@@ -15,7 +15,7 @@ namespace starling::port {
 /// garbage waits for whatever is unknown.
 class SiteProgress {
  public:
-  void confirm(const std::string& consumer, wire::Confirmation confirmation);
+  void confirm(const std::string& consumer, wire::Confirmation confirmation, std::uint64_t now_ms);
   /// Records that this site has all writes that were done at `source` by `time_ms`.
   void deliver(ClusterId source, PartitionId partition, std::uint64_t time_ms);
   /// Forgets the consumers, links and partitions that `self` no longer has.
@@ -32,7 +32,16 @@ class SiteProgress {
   std::uint64_t delivered_by_all_ms(const ring::Ring& ring, PartitionId partition) const;
 
  private:
-  std::map<std::pair<std::string, PartitionId>, wire::Confirmation> confirmations_;
+  /// A site confirms the dots of atomic writes before it has copied them. It has done so once it has delivered past the
+  /// time of that confirmation.
+  struct Confirmed {
+    wire::Confirmation last{};
+    causal::Seen copied{};
+    causal::Seen copying{};
+    std::uint64_t copying_since_ms{};
+  };
+
+  std::map<std::pair<std::string, PartitionId>, Confirmed> confirmations_;
   std::map<std::pair<ClusterId, PartitionId>, std::uint64_t> delivered_ms_;
 };
 

@@ -27,6 +27,7 @@ struct SiteHomes {
 
 struct AtomicBucketsReply {
   std::vector<Bytes> buckets;
+  std::vector<Bytes> with_items{};  ///< those among them that have atomic items; only a member tells
 };
 /// Asks another site, or a member for its own storage, which buckets have atomic keys or items.
 struct AtomicBuckets {

@@ -86,9 +86,12 @@ struct LinkProgress {
   bool consumer{};  ///< the direction to that site; otherwise the one from it
 };
 
+struct LinkResyncReply {
+  std::vector<PartitionId> started;
+};
 /// Asks a member of the own cluster to resync those of the partitions that it pulls.
 struct LinkResync {
-  using Reply = Acknowledged;
+  using Reply = LinkResyncReply;
   ClusterId source;
   std::vector<PartitionId> partitions;
 };

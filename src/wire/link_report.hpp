@@ -22,7 +22,6 @@ struct LinkReport {
 
   // Only of a link.
   std::uint32_t resyncing{};               ///< partitions that are being compared in full
-  std::uint64_t received_bytes{};          ///< of rows and chunks, since the node started
   std::string problem{};                   ///< why it has made no progress for some seconds; empty if it works
   bool refused{};                          ///< the problem needs an operator, and names the remedy
   std::vector<Bytes> differing_buckets{};  ///< some buckets whose defaults are not those of the source

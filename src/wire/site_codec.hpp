@@ -21,7 +21,7 @@ struct SiteMessage
                    ConsumerConfirmed, Acknowledged, LinkDelivered, AwaitWrite, SiteChanges, SiteChangesReply, FindNames,
                    FindNamesReply, SiteHomes, SiteHomesReply, AtomicBuckets, AtomicBucketsReply, CopyProgress,
                    CopyProgressReply, SiteHello, SiteHelloReply, SiteChunk, SiteChunkReply, SiteDigests,
-                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync> {
+                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync, LinkResyncReply> {
   using variant::variant;
   SiteMessage();
   SiteMessage(const SiteMessage&);

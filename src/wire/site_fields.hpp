@@ -13,7 +13,7 @@ auto fields(Of<ReplicaBoot> auto& m) { return std::tie(m.node, m.nonce); }
 auto fields(Of<PartitionRead> auto& m) { return std::tie(m.partition, m.since, m.after, m.replica, m.skip, m.resync); }
 auto fields(Of<PartitionPage> auto& m) {
   return std::tie(m.partition, m.error, m.replica, m.seen, m.rows, m.complete_to, m.assumed, m.relayed, m.reaped,
-                  m.held, m.bytes_left);
+                  m.held, m.bytes_left, m.known_actors);
 }
 constexpr MessageKind kind(Type<SiteReadReply>) { return {1, "site_read_reply"}; }
 auto fields(Of<SiteReadReply> auto& m) { return std::tie(m.pages, m.postponed); }
@@ -84,7 +84,7 @@ auto fields(Of<SiteHomesReply> auto& m) { return std::tie(m.homes, m.epoch, m.ti
 constexpr MessageKind kind(Type<SiteHomes>) { return {20, "site_homes"}; }
 auto fields(Of<SiteHomes> auto& m) { return std::tie(m.known, m.homes, m.expected, m.adds_link); }
 constexpr MessageKind kind(Type<AtomicBucketsReply>) { return {23, "atomic_buckets_reply"}; }
-auto fields(Of<AtomicBucketsReply> auto& m) { return std::tie(m.buckets); }
+auto fields(Of<AtomicBucketsReply> auto& m) { return std::tie(m.buckets, m.with_items); }
 constexpr MessageKind kind(Type<AtomicBuckets>) { return {22, "atomic_buckets"}; }
 auto fields(Of<AtomicBuckets> auto&) { return std::tie(); }
 auto fields(Of<Copied> auto& m) { return std::tie(m.partition, m.time_ms, m.epoch); }
@@ -116,6 +116,8 @@ constexpr MessageKind kind(Type<LinkProgressReply>) { return {33, "link_progress
 auto fields(Of<LinkProgressReply> auto& m) { return std::tie(m.partitions, m.problem, m.refused); }
 constexpr MessageKind kind(Type<LinkProgress>) { return {32, "link_progress"}; }
 auto fields(Of<LinkProgress> auto& m) { return std::tie(m.site, m.consumer); }
+constexpr MessageKind kind(Type<LinkResyncReply>) { return {35, "link_resync_reply"}; }
+auto fields(Of<LinkResyncReply> auto& m) { return std::tie(m.started); }
 constexpr MessageKind kind(Type<LinkResync>) { return {34, "link_resync"}; }
 auto fields(Of<LinkResync> auto& m) { return std::tie(m.source, m.partitions); }
 

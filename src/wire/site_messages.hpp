@@ -52,6 +52,8 @@ struct PartitionPage {
   /// Set in a resync: the dots of the siblings that any of a majority of the replicas holds in this page's range.
   std::optional<causal::Seen> held{};
   std::uint64_t bytes_left{};  ///< an estimate for the rest of the pass
+  /// Between sites: bit i stands for the dots of the i-th actor of `since`, which are then left out of `seen`.
+  std::uint64_t known_actors{};
 };
 
 struct SiteReadReply {

@@ -10,12 +10,13 @@ namespace starling::sim {
 
 /// Sites with 160 ms between them, whose data is written without a history.
 struct PullScene : SitesScene {
-  explicit PullScene(std::uint32_t partitions = 16, std::size_t count = 2) : SitesScene(count, site_with(partitions)) {
+  explicit PullScene(std::uint32_t partitions = 16, std::size_t count = 2, std::size_t hosts = 3)
+      : SitesScene(count, site_with(partitions, hosts)) {
     wan().round_trip = 160ms;
   }
 
-  static WorldConfig site_with(std::uint32_t partitions) {
-    WorldConfig config;
+  static WorldConfig site_with(std::uint32_t partitions, std::size_t hosts = 3) {
+    WorldConfig config{.hosts = hosts};
     config.node.partitions = partitions;
     return config;
   }
@@ -42,6 +43,14 @@ struct PullScene : SitesScene {
     }
     REQUIRE(run_until([&] { return done == count; }, 10s));
   }
+  /// Overwrites or deletes one of the first keys at a random site every 10 ms, until the scene ends.
+  void keep_changing(std::size_t keys) {
+    port::PutRequest put{.key = named(random.below(keys)), .tombstone = random.chance(1, 2)};
+    put.replace = !put.tombstone;
+    if (put.replace) put.value = noise(8);
+    ask(random.below(sites()), put, [](const auto&) {});
+    agenda().after(10ms, [this, keys] { keep_changing(keys); });
+  }
   /// Writes the chunks and the manifest of a large value.
   format::large::Manifest write_large(SiteIndex at, const ring::Key& key, std::uint64_t chunks) {
     const format::large::Manifest value{{{1}, random.nonzero()}, chunks * ring::chunk_bytes, ring::chunk_bytes};
@@ -61,10 +70,10 @@ struct PullScene : SitesScene {
   }
 
   /// Runs `link verify` at site 1, and adds up its parts.
-  port::LinkVerifyReply verify() {
+  port::LinkVerifyReply verify(bool repair = false) {
     port::LinkVerifyReply all;
     do {
-      const auto part = request<port::LinkVerifyReply>(1, port::LinkVerifyRequest{"site0", all.cursor});
+      const auto part = request<port::LinkVerifyReply>(1, port::LinkVerifyRequest{"site0", all.cursor, repair});
       REQUIRE_MESSAGE(part, part.error().message);
       all.keys += part->keys;
       all.in_flight += part->in_flight;

@@ -2,6 +2,7 @@
 
 #include "format/large/entry.hpp"
 #include "link_pull_scene.hpp"
+#include "wire/site_codec.hpp"
 
 namespace starling::sim {
 namespace {
@@ -87,6 +88,39 @@ TEST_CASE("a catch-up resumes after a cut and after the loss of a node at either
   const port::LinkVerifyReply compared = scene.verify();
   CHECK(compared.keys == 6000);
   CHECK(compared.differing == 0);
+}
+
+TEST_CASE("the links of a chain keep up with hot keys while a node of each site is down") {
+  for (const auto& [sites, hosts] : {std::pair(2, 5), std::pair(3, 3)}) {
+    CAPTURE(sites);
+    PullScene scene(8, sites, hosts);
+    scene.keep_changing(20);
+    for (SiteIndex at = 1; at < scene.sites(); ++at) REQUIRE((scene.link({at - 1, at}) && scene.link({at, at - 1})));
+    scene.wait_all();
+    for (SiteIndex at = 0; at < scene.sites(); ++at) scene.world(at).host(at).kill();
+    scene.run_for(5s);
+    for (const Route route : scene.linkage().links) CHECK(scene.wait(route, 1s));
+  }
+}
+
+TEST_CASE_FIXTURE(PullScene, "sites that each fill a key to its limit during a cut converge") {
+  link_all();
+  std::size_t siblings = 100;
+  std::size_t size = 10;
+  SUBCASE("by number") {}
+  SUBCASE("by size") {
+    siblings = 2;
+    size = 8'000'000;
+  }
+  isolate(0);
+  for (const SiteIndex at : {0, 1})
+    for (std::size_t i = 0; i < siblings; ++i) fill(at, 1, size);
+  mend_all();
+  REQUIRE((wait({0, 1}) && wait({1, 0})));
+  for (const SiteIndex at : {0, 1}) CHECK(values(at, named(0)).size() == 2 * siblings);
+  write(0, named(0), "resolved");
+  REQUIRE(wait({0, 1}));
+  CHECK(values(1, named(0)).size() == 1);
 }
 
 TEST_CASE("restored sites exchange only what they lack, and then fall quiet") {
@@ -176,15 +210,28 @@ TEST_CASE_FIXTURE(PullScene, "verify names the keys that differ") {
   CHECK(request<port::LinkWaitReply>(1, port::LinkWaitRequest{.cursor = "xx"}).error().code == ErrorCode::invalid);
 }
 
+TEST_CASE_FIXTURE(PullScene, "a repair either runs before the next wait ends, or fails") {
+  REQUIRE(link({0, 1}));
+  write(1, named(0), "only here");
+  SUBCASE("on a slow link") {
+    wan().delay_of_answer = [](BytesView answer) {
+      return std::holds_alternative<wire::SiteReadReply>(wire::decode_site_message(answer)->message) ? 4s : 0s;
+    };
+    CHECK(verify(/*repair=*/true).differing == 1);
+    REQUIRE(wait({0, 1}));
+    CHECK(noticed(1, port::NoticeKind::link_resynced) == 1);
+  }
+  SUBCASE("on a suspended link") {
+    change(1, ring::SitesChange::Kind::pause, 0);
+    const auto repaired = request<port::LinkVerifyReply>(1, port::LinkVerifyRequest{.repair = true});
+    REQUIRE_FALSE(repaired);
+    CHECK(repaired.error().message.contains("cannot repair"));
+  }
+}
+
 TEST_CASE_FIXTURE(PullScene, "verify reports nothing while both sites write and delete") {
   link_all();
-  std::function<void()> keep_writing = [&] {
-    port::PutRequest change{.key = named(random.nonzero() % 200), .tombstone = random.nonzero() % 2 == 0};
-    if (!change.tombstone) change.value = noise(8);
-    ask(random.nonzero() % 2, change, [](const auto&) {});
-    agenda().after(10ms, keep_writing);
-  };
-  keep_writing();
+  keep_changing(200);
   std::uint64_t in_flight = 0;
   for (int i = 0; i < 5; ++i) {
     run_for(1s);

@@ -39,10 +39,10 @@ struct WriteIndex {
 };
 
 /// Returns the partitions in which the sites share an actor.
-Result<Stretches> related_partitions(const std::vector<wire::PartitionDots>& here,
-                                     const std::vector<wire::PartitionDots>& there, const ring::Ring& ring) {
+Result<Spans> related_partitions(const std::vector<wire::PartitionDots>& here,
+                                 const std::vector<wire::PartitionDots>& there, const ring::Ring& ring) {
   if (here.size() != there.size()) return fail(ErrorCode::invalid, "the other site has not described each partition");
-  Stretches related;
+  Spans related;
   for (std::size_t i = 0; i < here.size(); ++i) {
     if (auto checked = check_fork_mark(here[i].seen, "this cluster"); !checked) return std::unexpected(checked.error());
     if (auto checked = check_fork_mark(there[i].seen, "the other site"); !checked)
@@ -59,7 +59,7 @@ Result<Stretches> related_partitions(const std::vector<wire::PartitionDots>& her
   return related;
 }
 
-void compare_writes(feed::Runner& runner, const homes::Source& source, Stretches related,
+void compare_writes(feed::Runner& runner, const homes::Source& source, Spans related,
                     const feed::Callback<bool>& then) {
   const auto index = std::make_shared<WriteIndex>();
   const Instant ends_at = runner.now() + collision_search_time;
@@ -69,7 +69,7 @@ void compare_writes(feed::Runner& runner, const homes::Source& source, Stretches
     if (pair.reached == runner.ring().last_token(partition)) index->forget(partition);
     return !index->has_collision && index->size < indexed_writes_max && runner.now() < ends_at;
   };
-  const auto on_walked = [index, then](const Result<Stretches>& rest) {
+  const auto on_walked = [index, then](const Result<Spans>& rest) {
     if (!rest) return then(std::unexpected(rest.error()));
     if (!index->has_collision) return then(rest->empty());
     then(fail(ErrorCode::invalid,

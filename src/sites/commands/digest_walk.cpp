@@ -6,33 +6,33 @@
 namespace starling::sites {
 namespace {
 
-constexpr std::size_t parallel_stretches = 16;
+constexpr std::size_t parallel_spans = 16;
 
 class Walker : public std::enable_shared_from_this<Walker> {
  public:
-  Walker(feed::Runner& runner, DigestWalk walk, feed::Callback<Stretches> then)
+  Walker(feed::Runner& runner, DigestWalk walk, feed::Callback<Spans> then)
       : runner_(runner), walk_(std::move(walk)), then_(std::move(then)) {}
 
   void advance() {
-    while (goes_on_ && !error_ && running_ < parallel_stretches && !walk_.stretches.empty()) {
-      const Stretch stretch = std::move(walk_.stretches.front());
-      walk_.stretches.pop_front();
+    while (goes_on_ && !error_ && running_ < parallel_spans && !walk_.spans.empty()) {
+      const Span span = std::move(walk_.spans.front());
+      walk_.spans.pop_front();
       ++running_;
-      read_digest_pair(runner_, walk_.endpoint, walk_.site, stretch.partition, stretch.ranges,
-                       std::bind_front(&Walker::on_pair, shared_from_this(), stretch));
+      read_digest_pair(runner_, walk_.endpoint, walk_.site, span.partition, span.ranges,
+                       std::bind_front(&Walker::on_pair, shared_from_this(), span));
     }
     if (running_ > 0) return;
     if (error_) return then_(std::unexpected(*error_));
-    then_(std::move(walk_.stretches));
+    then_(std::move(walk_.spans));
   }
 
  private:
-  void on_pair(const Stretch& stretch, Result<DigestPair> pair) {
+  void on_pair(const Span& span, Result<DigestPair> pair) {
     --running_;
     if (pair) {
-      format::ScanRanges rest = ranges_after(stretch.ranges, pair->reached);
-      if (!rest.empty()) walk_.stretches.push_front({stretch.partition, std::move(rest)});
-      goes_on_ &= walk_.visit(stretch.partition, *std::move(pair));
+      format::ScanRanges rest = ranges_after(span.ranges, pair->reached);
+      if (!rest.empty()) walk_.spans.push_front({span.partition, std::move(rest)});
+      goes_on_ &= walk_.visit(span.partition, *std::move(pair));
     } else {
       error_ = pair.error();
     }
@@ -41,7 +41,7 @@ class Walker : public std::enable_shared_from_this<Walker> {
 
   feed::Runner& runner_;
   DigestWalk walk_;
-  feed::Callback<Stretches> then_;
+  feed::Callback<Spans> then_;
   std::size_t running_{};
   bool goes_on_ = true;
   std::optional<Error> error_;
@@ -49,11 +49,11 @@ class Walker : public std::enable_shared_from_this<Walker> {
 
 }  // namespace
 
-Stretch whole_partition(PartitionId partition, const ring::Ring& ring) {
+Span whole_partition(PartitionId partition, const ring::Ring& ring) {
   return {partition, {{ring.first_token(partition), ring.last_token(partition)}}};
 }
 
-void walk_digests(feed::Runner& runner, DigestWalk walk, feed::Callback<Stretches> then) {
+void walk_digests(feed::Runner& runner, DigestWalk walk, feed::Callback<Spans> then) {
   std::make_shared<Walker>(runner, std::move(walk), std::move(then))->advance();
 }
 

@@ -8,24 +8,24 @@
 namespace starling::sites {
 
 /// Some ranges of one partition.
-struct Stretch {
+struct Span {
   PartitionId partition;
   format::ScanRanges ranges;
 };
-using Stretches = std::deque<Stretch>;
+using Spans = std::deque<Span>;
 
-Stretch whole_partition(PartitionId partition, const ring::Ring& ring);
+Span whole_partition(PartitionId partition, const ring::Ring& ring);
 
-/// Reads the digests of both sites, in several stretches at once.
+/// Reads the digests of both sites, in several spans at once.
 struct DigestWalk {
   port::SiteEndpoint endpoint;
   ClusterId site;
-  Stretches stretches;
+  Spans spans;
   /// Takes each pair, and returns whether to begin further reads.
   std::function<bool(PartitionId, DigestPair)> visit;
 };
 
-/// Runs the walk. `then` gets what is left of its stretches, the begun ones first.
-void walk_digests(feed::Runner& runner, DigestWalk walk, feed::Callback<Stretches> then);
+/// Runs the walk. `then` gets what is left of its spans, the begun ones first.
+void walk_digests(feed::Runner& runner, DigestWalk walk, feed::Callback<Spans> then);
 
 }  // namespace starling::sites

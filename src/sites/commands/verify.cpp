@@ -11,6 +11,7 @@
 #include "sites/commands/calls.hpp"
 #include "sites/commands/digest_walk.hpp"
 #include "sites/commands/wait.hpp"
+#include "sites/homes/ask_members.hpp"
 
 namespace starling::sites {
 namespace {
@@ -44,47 +45,46 @@ ComparedKeys by_key(const DigestPair& pair) {
 }
 
 /// Returns a cursor: the number of the last partitions that are untouched, and the next token of each other one.
-Bytes encode_stretches(Stretches stretches, const ring::Ring& ring) {
-  if (stretches.empty()) return {};
+Bytes encode_spans(Spans spans, const ring::Ring& ring) {
+  if (spans.empty()) return {};
   std::uint32_t untouched = 0;
-  for (; !stretches.empty(); stretches.pop_back(), ++untouched) {
+  for (; !spans.empty(); spans.pop_back(), ++untouched) {
     const PartitionId last{static_cast<std::uint16_t>(ring.partitions() - 1 - untouched)};
-    if (stretches.back().ranges != whole_partition(last, ring).ranges) break;
+    if (spans.back().ranges != whole_partition(last, ring).ranges) break;
   }
   ByteWriter out(varint_bytes_max);
   out.varint(untouched);
-  for (const Stretch& stretch : stretches) out.fixed64(stretch.ranges.front().first.value);
+  for (const Span& span : spans) out.fixed64(span.ranges.front().first.value);
   return std::move(out).take();
 }
 
-Result<Stretches> decode_stretches(BytesView cursor, const ring::Ring& ring) {
+Result<Spans> decode_spans(BytesView cursor, const ring::Ring& ring) {
   ByteReader in(cursor);
   const std::uint64_t untouched = cursor.empty() ? ring.partitions() : in.varint();
   in.require(untouched <= ring.partitions());
-  Stretches stretches;
-  while (!in.rest().empty() && untouched + stretches.size() < ring.partitions()) {
+  Spans spans;
+  while (!in.rest().empty() && untouched + spans.size() < ring.partitions()) {
     const Token next{in.fixed64()};
-    stretches.emplace_back(whole_partition(ring.partition_of(next), ring)).ranges.front().first = next;
+    spans.emplace_back(whole_partition(ring.partition_of(next), ring)).ranges.front().first = next;
   }
   if (!in.finished()) return fail(ErrorCode::invalid, "the cursor is not one that link.verify has returned");
   for (std::uint32_t id = ring.partitions() - untouched; id < ring.partitions(); ++id)
-    stretches.push_back(whole_partition({static_cast<std::uint16_t>(id)}, ring));
-  return stretches;
+    spans.push_back(whole_partition({static_cast<std::uint16_t>(id)}, ring));
+  return spans;
 }
 
-/// Returns stretches with exactly the tokens of the keys.
-Stretches stretches_of(const ComparedKeys& keys, const ring::Ring& ring) {
+/// Returns spans with exactly the tokens of the keys.
+Spans spans_of(const ComparedKeys& keys, const ring::Ring& ring) {
   std::set<Token> tokens;
   for (const auto& [key, both] : keys) tokens.insert(token_of_row(key));
-  Stretches stretches;
+  Spans spans;
   for (const Token token : tokens) {
     const PartitionId partition = ring.partition_of(token);
-    if (stretches.empty() || stretches.back().partition != partition ||
-        stretches.back().ranges.size() == format::scan_ranges_max)
-      stretches.push_back({partition});
-    stretches.back().ranges.push_back({token, token});
+    if (spans.empty() || spans.back().partition != partition || spans.back().ranges.size() == format::scan_ranges_max)
+      spans.push_back({partition});
+    spans.back().ranges.push_back({token, token});
   }
-  return stretches;
+  return spans;
 }
 
 Result<ring::Link> link_to_verify(const std::string& name, const ring::Sites& sites) {
@@ -104,7 +104,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
   Verifier(feed::Runner& runner, ring::Link link, bool repairs, feed::Callback<port::LinkVerifyReply> then)
       : runner_(runner), link_(std::move(link)), repairs_(repairs), reply_{link_.name}, then_(std::move(then)) {}
 
-  void scan(Stretches stretches) {
+  void scan(Spans spans) {
     const auto visit = [this, ends_at = runner_.now() + verify_scan_time](PartitionId, const DigestPair& pair) {
       ComparedKeys keys = by_key(pair);
       reply_.keys += keys.size();
@@ -112,15 +112,15 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
       suspects_.merge(keys);
       return runner_.now() < ends_at && suspects_.size() < suspects_max;
     };
-    walk_digests(runner_, {endpoint_of(link_), link_.cluster, std::move(stretches), visit},
+    walk_digests(runner_, {endpoint_of(link_), link_.cluster, std::move(spans), visit},
                  std::bind_front(&Verifier::on_scanned, shared_from_this()));
   }
 
  private:
-  void on_scanned(const Result<Stretches>& rest) {
+  void on_scanned(const Result<Spans>& rest) {
     if (!rest) return give_up(rest.error());
     reply_.partitions_left = static_cast<std::uint32_t>(rest->size());
-    reply_.cursor = encode_stretches(*rest, runner_.ring());
+    reply_.cursor = encode_spans(*rest, runner_.ring());
     next_round();
   }
 
@@ -143,11 +143,11 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
         if (suspects_.contains(key) && suspects_.at(key) == both) unchanged_.insert(suspects_.extract(key));
       return true;
     };
-    walk_digests(runner_, {endpoint_of(link_), link_.cluster, stretches_of(suspects_, runner_.ring()), visit},
+    walk_digests(runner_, {endpoint_of(link_), link_.cluster, spans_of(suspects_, runner_.ring()), visit},
                  std::bind_front(&Verifier::on_rechecked, shared_from_this()));
   }
 
-  void on_rechecked(const Result<Stretches>& rest) {
+  void on_rechecked(const Result<Spans>& rest) {
     if (!rest) return give_up(rest.error());
     reply_.in_flight += suspects_.size();
     suspects_ = std::exchange(unchanged_, {});
@@ -158,15 +158,25 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
     reply_.differing = suspects_.size();
     for (const auto& [key, both] : suspects_)
       if (reply_.differences.size() < named_differences_max) reply_.differences.push_back({key, both.kind()});
-    if (repairs_ && !suspects_.empty()) start_resyncs();
+    if (repairs_ && !suspects_.empty()) return start_resyncs();
     then_(std::move(reply_));
   }
 
   void start_resyncs() {
-    wire::LinkResync request{link_.cluster};
-    for (const Stretch& stretch : stretches_of(suspects_, runner_.ring()))
-      request.partitions.push_back(stretch.partition);
-    for (const ring::Member& member : runner_.ring().members()) runner_.ask(member.id, request, [](const auto&) {});
+    std::set<PartitionId> wanted;
+    for (const auto& [key, both] : suspects_) wanted.insert(runner_.ring().partition_of(token_of_row(key)));
+    homes::ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
+                       std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
+  }
+
+  void on_resyncs_started(std::set<PartitionId> wanted, const std::map<NodeId, wire::LinkResyncReply>& replies) {
+    for (const auto& [member, reply] : replies)
+      for (const PartitionId partition : reply.started) wanted.erase(partition);
+    if (wanted.empty()) return then_(std::move(reply_));
+    then_(fail(ErrorCode::unavailable,
+               fmt::format("cannot repair partition {}, because no node is pulling it from {}: repeat the command once "
+                           "'kvcli link list' shows the link as running",
+                           wanted.begin()->value, link_.name)));
   }
 
   void give_up(const Error& error) {
@@ -189,9 +199,9 @@ void verify_link(feed::Runner& runner, const port::LinkVerifyRequest& request,
                  feed::Callback<port::LinkVerifyReply> then) {
   auto link = link_to_verify(request.name, runner.ring().policy().sites);
   if (!link) return then(std::unexpected(link.error()));
-  auto stretches = decode_stretches(request.cursor, runner.ring());
-  if (!stretches) return then(std::unexpected(stretches.error()));
-  std::make_shared<Verifier>(runner, *std::move(link), request.repair, std::move(then))->scan(*std::move(stretches));
+  auto spans = decode_spans(request.cursor, runner.ring());
+  if (!spans) return then(std::unexpected(spans.error()));
+  std::make_shared<Verifier>(runner, *std::move(link), request.repair, std::move(then))->scan(*std::move(spans));
 }
 
 }  // namespace starling::sites

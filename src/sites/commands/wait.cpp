@@ -63,7 +63,7 @@ Result<> check_direction(const Direction& direction, const ring::Sites& sites) {
   const ring::Consumer* consumer = direction.consumer ? sites.find_consumer(direction.site) : nullptr;
   if (link == nullptr && consumer == nullptr) return no_such_link(name);
   if (link != nullptr ? link->paused : consumer->paused)
-    return fail(ErrorCode::invalid, fmt::format("the link {0} {1} is suspended: run 'kvcli link resume {1}'",
+    return fail(ErrorCode::invalid, fmt::format("the link {0} {1} is paused: run 'kvcli link resume {1}'",
                                                 direction.consumer ? "to" : "from", name));
   return {};
 }

@@ -14,11 +14,6 @@ void Channel::close() {
   wake_waiters();
 }
 
-void Channel::count_received(std::uint64_t bytes) {
-  received_bytes_ += bytes;
-  feed_.runner().out().count(port::NoticeKind::link_bytes, bytes);
-}
-
 void Channel::await_space(Priority priority, std::function<void()> then) {
   waiters_.insert(priority == Priority::rows ? waiters_.begin() : waiters_.end(), std::move(then));
   wake_waiters();

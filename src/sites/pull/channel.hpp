@@ -41,10 +41,6 @@ class Channel {
   /// Makes the next calls go to another node of the source, if there is one.
   void prefer_another_node() { prefers_another_node_ = true; }
 
-  /// Counts the bytes of rows or chunks, for the metrics.
-  void count_received(std::uint64_t bytes);
-  std::uint64_t received_bytes() const { return received_bytes_; }
-
   const Window& window() const { return window_; }
   /// Calls `then` when the window has space or the channel is closed, which may be at once.
   void await_space(Priority priority, std::function<void()> then);
@@ -62,7 +58,6 @@ class Channel {
   ClusterId source_;
   bool is_closed_{};
   bool prefers_another_node_{};
-  std::uint64_t received_bytes_{};
   Window window_;
   std::deque<std::function<void()>> waiters_;
   bool is_waking_{};

@@ -114,6 +114,7 @@ void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteChe
 }
 
 void Checkpoints::deliver(Partition& partition, std::uint64_t time_ms) {
+  if (partition.is_resyncing()) return;  // `link wait` also waits for a repair
   partition.delivered_ms = unpublished_[partition.id] = time_ms;
   partition.clear_failures();
 }

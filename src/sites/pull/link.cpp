@@ -91,8 +91,10 @@ void Link::on_hello(Result<wire::SiteHelloReply> reply) {
   runner_.request<port::PolicyReply>(port::PolicyRequest{ring::policy_change(change)}, [](const auto&) {});
 }
 
-void Link::resync(PartitionId partition) {
-  if (partitions_->contains(partition)) partitions_->at(partition)->force_resync();
+bool Link::resync(PartitionId partition) {
+  if (!channel_->is_open() || !partitions_->contains(partition)) return false;
+  partitions_->at(partition)->force_resync();
+  return true;
 }
 
 void Link::close() {
@@ -121,7 +123,7 @@ void Link::log_problem() {
 }
 
 wire::LinkReport Link::report(const ring::Link& link, const port::View& view) const {
-  wire::LinkReport report{.name = link.name, .received_bytes = channel_->received_bytes()};
+  wire::LinkReport report{.name = link.name};
   const std::uint64_t now_ms = checkpoints_->source_time_ms(view);
   for (wire::Confirmation& one : progress()) {
     const Partition& partition = *partitions_->at(one.partition);
@@ -129,7 +131,7 @@ wire::LinkReport Link::report(const ring::Link& link, const port::View& view) co
     if (partition.delivered_ms == 0)
       one.delivered_ms = channel_->feed().progress().delivered_ms(link.cluster, one.partition);
     add_progress(report, one, now_ms, view.now - partition.progress_known_at);
-    report.resyncing += partition.position.is_resyncing() || partition.resyncs > 0 ? 1 : 0;
+    report.resyncing += partition.is_resyncing() ? 1 : 0;
   }
   if (const auto error = problem(view.now); error && !link.paused) {
     report.problem = error->message;

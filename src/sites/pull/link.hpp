@@ -31,8 +31,8 @@ class Link : public std::enable_shared_from_this<Link> {
   void advance(const std::vector<storage::PartitionSurvey>& replicas, std::vector<ClusterId> direct_sites);
   /// Returns whether the source has answered lately, so that its writes need not come by way of other sites.
   bool is_connected() const { return channel_->is_open() && checkpoints_->is_connected(runner_.now()); }
-  /// Resyncs the partition, if this node pulls it.
-  void resync(PartitionId partition);
+  /// Starts a resync of the partition. Returns false unless this node is pulling it.
+  bool resync(PartitionId partition);
   /// Stops for good. Call it before the link is dropped.
   void close();
 

@@ -3,16 +3,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "causal/abbreviation.hpp"
+
 namespace starling::sites {
+namespace {
+
+constexpr std::uint64_t confirmation_overdue_ms = 5s / 1ms;
+
+/// Returns at most how many rows of the replica were written after all those of `known`.
+std::uint64_t rows_newer_than(const causal::Seen& known, const storage::PartitionSurvey& replica) {
+  std::uint64_t writes = 0;
+  for (const auto& [actor, dots] : replica.seen.actors()) writes += dots.max() - std::min(dots.max(), known.max(actor));
+  return replica.tree_built ? std::min(writes, replica.live + replica.tombstones) : writes;
+}
+
+}  // namespace
 
 Links::Links(feed::Feed& feed, homes::Service& homes)
     : feed_(feed), runner_(feed.runner()), homes_(homes), large_rows_(feed) {
   runner_.serve<wire::LinkProgress>(
       [this](NodeId, const wire::LinkProgress& request, const auto& then) { then(progress(request)); });
-  runner_.serve<wire::LinkResync>([this](NodeId, const wire::LinkResync& request, const auto& then) {
-    resync(request);
-    then(wire::Acknowledged{});
-  });
+  runner_.serve<wire::LinkResync>(
+      [this](NodeId, const wire::LinkResync& request, const auto& then) { then(resync(request)); });
 }
 
 void Links::poll() {
@@ -28,6 +40,7 @@ void Links::poll() {
     const auto before = unknown_before.find(consumer.name);
     unknown_since_[consumer.name] = before != unknown_before.end() ? before->second : runner_.now();
   }
+  measure_backlogs();
   follow_policy();
   if (!links_.empty() && !std::exchange(is_surveying_, true))
     runner_.store<storage::SurveyAnswer>(storage::Survey{pulled_}, std::bind_front(&Links::on_surveyed, this));
@@ -65,18 +78,60 @@ void Links::stop() {
   follow_policy();
 }
 
-void Links::resync(const wire::LinkResync& request) {
-  if (!links_.contains(request.source)) return;
+wire::LinkResyncReply Links::resync(const wire::LinkResync& request) {
+  wire::LinkResyncReply reply;
   for (const PartitionId partition : request.partitions) {
-    links_.at(request.source)->resync(partition);
+    if (!links_.contains(request.source) || !links_.at(request.source)->resync(partition)) continue;
     homes_.resync(request.source, partition);
+    reply.started.push_back(partition);
+  }
+  return reply;
+}
+
+bool Links::is_overdue(const ring::Consumer& consumer, PartitionId partition) const {
+  const wire::Confirmation* known = feed_.progress().confirmation(consumer.name, partition);
+  return known != nullptr && known->delivered_ms + confirmation_overdue_ms < runner_.view().time.earliest.unix_ms;
+}
+
+void Links::measure_backlogs() {
+  const auto lags = [this](const ring::Consumer& consumer) {
+    return std::ranges::any_of(pulled_, [&](PartitionId id) { return is_overdue(consumer, id); });
+  };
+  if (std::ranges::none_of(runner_.ring().policy().sites.consumers, lags)) return backlogs_.clear();
+  if (std::exchange(is_measuring_, true)) return;
+  runner_.store<storage::MeasureAnswer>(storage::Measure{}, [this](const Result<storage::MeasureAnswer>& size) {
+    runner_.store<storage::SurveyAnswer>(
+        storage::Survey{runner_.ring().partitions_of(runner_.self())},
+        std::bind_front(&Links::estimate_backlogs, this, size.value_or(storage::MeasureAnswer{})));
+  });
+}
+
+// Takes each new row to have the average size of this node's rows.
+void Links::estimate_backlogs(const storage::MeasureAnswer& size, const Result<storage::SurveyAnswer>& survey) {
+  is_measuring_ = false;
+  if (!survey) return;
+  std::uint64_t rows = 0;
+  for (const storage::PartitionSurvey& replica : survey->partitions) rows += rows_newer_than({}, replica);
+  const std::uint64_t row_bytes = size.bytes / std::max<std::uint64_t>(rows, 1);
+
+  backlogs_.clear();
+  for (const ring::Consumer& consumer : runner_.ring().policy().sites.consumers) {
+    for (const storage::PartitionSurvey& replica : survey->partitions) {
+      if (!is_overdue(consumer, replica.partition)) continue;
+      const causal::Seen confirmed =
+          causal::resolve(feed_.progress().confirmation(consumer.name, replica.partition)->seen, replica.seen);
+      backlogs_[{consumer.name, replica.partition}] = row_bytes * rows_newer_than(confirmed, replica);
+    }
   }
 }
 
 wire::Confirmation Links::progress_of(const ring::Consumer& consumer, PartitionId partition) const {
   const wire::Confirmation* known = feed_.progress().confirmation(consumer.name, partition);
   if (known == nullptr) return {partition};
-  return {.partition = partition, .delivered_ms = known->delivered_ms, .bytes_left = known->bytes_left};
+  const auto backlog = backlogs_.find({consumer.name, partition});
+  return {.partition = partition,
+          .delivered_ms = known->delivered_ms,
+          .bytes_left = std::max(known->bytes_left, backlog != backlogs_.end() ? backlog->second : 0)};
 }
 
 wire::LinkProgressReply Links::progress(const wire::LinkProgress& request) const {

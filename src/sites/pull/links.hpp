@@ -23,10 +23,15 @@ class Links {
  private:
   void on_surveyed(Result<storage::SurveyAnswer> answer);
   void follow_policy();
+  /// Returns whether the consumer's last confirmation is too old to tell how much data waits for it.
+  bool is_overdue(const ring::Consumer& consumer, PartitionId partition) const;
+  /// Starts to update `backlogs_`.
+  void measure_backlogs();
+  void estimate_backlogs(const storage::MeasureAnswer& size, const Result<storage::SurveyAnswer>& survey);
   /// Returns what the consumer has confirmed of a partition, without the dots.
   wire::Confirmation progress_of(const ring::Consumer& consumer, PartitionId partition) const;
   wire::LinkProgressReply progress(const wire::LinkProgress& request) const;
-  void resync(const wire::LinkResync& request);
+  wire::LinkResyncReply resync(const wire::LinkResync& request);
 
   feed::Feed& feed_;
   feed::Runner& runner_;
@@ -36,6 +41,9 @@ class Links {
   std::vector<PartitionId> pulled_;
   /// For each consumer with a partition whose progress is unknown: since when that is so.
   std::map<std::string, Instant> unknown_since_;
+  /// The estimated bytes that wait for an overdue consumer.
+  std::map<std::pair<std::string, PartitionId>, std::uint64_t> backlogs_;
+  bool is_measuring_{};
   bool is_surveying_{};
   bool is_stopped_{};
 };

@@ -74,6 +74,7 @@ class Partition {
   /// Does so too, and begins the pass again.
   void restart(Error error, Instant now);
   void force_resync();
+  bool is_resyncing() const { return position.is_resyncing() || resyncs > 0; }
   /// Reports that a read has succeeded, and that its rows are stored.
   void on_progress() { failures_ = {}; }
   /// Reports a row that could not be stored. It holds up no other row, and is asked for again once it is overdue.

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "feed/site_read.hpp"
 #include "sites/pull/page_batch.hpp"
 
 namespace starling::sites {
@@ -95,7 +96,7 @@ void Reader::send(const Selection& selection, wire::SiteRead request, Call call)
   for (const auto& partition : selection) {
     partition->is_being_read = true;
     request.partitions.emplace_back(partition->position.next_read(partition->id)).skip = partition->skipped_replicas;
-    call.asked[partition->id] = {partition, partition->restarts};
+    call.asked[partition->id] = {partition, partition->restarts, request.partitions.back().since};
   }
   call.bytes_max = request.bytes_max;
   const Duration wait = request.wait;
@@ -106,7 +107,7 @@ void Reader::on_reply(Call call, Result<wire::SiteReadReply> reply) {
   if (call.is_poll) is_polling_ = false;
   for (const auto& [id, asked] : call.asked) asked.partition->is_being_read = false;
   std::erase_if(call.asked, [this](const auto& entry) {
-    const auto& [partition, restarts] = entry.second;
+    const auto& [partition, restarts, since] = entry.second;
     return partition->is_released || partition->restarts != restarts || !channel_->is_open();
   });
   if (reply) {
@@ -126,6 +127,7 @@ void Reader::take_pages(Call call, wire::SiteReadReply reply) {
     bytes += feed::bytes_of(page.rows);
     const auto asked = call.asked.extract(page.partition);
     if (!asked) continue;
+    feed::restore_known_actors(page, asked.mapped().since);
     const auto& partition = asked.mapped().partition;
     if (const auto added = batch.add(partition, std::move(page)); !added) partition->restart(added.error(), now);
     partition->set_behind(partition->position.is_in_pass(), now);
@@ -135,7 +137,7 @@ void Reader::take_pages(Call call, wire::SiteReadReply reply) {
   for (const auto& [id, asked] : call.asked) asked.partition->on_no_news(now);
 
   if (bytes > 0) oversized_bytes_ = bytes > 2 * call.bytes_max ? bytes : 0;
-  channel_->count_received(bytes);
+  runner_.out().count(port::NoticeKind::link_bytes, bytes);
   const std::uint64_t polled = call.is_poll ? bytes : 0;
   polled_bytes_ += polled;
   std::move(batch).store([self = shared_from_this(), transfer = call.transfer, bytes, polled](bool stored) {

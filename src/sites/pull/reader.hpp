@@ -26,6 +26,7 @@ class Reader : public std::enable_shared_from_this<Reader> {
   struct Asked {
     std::shared_ptr<Partition> partition;
     std::uint64_t restarts{};
+    causal::Seen since;
   };
   struct Call {
     bool is_poll{};

@@ -77,6 +77,18 @@ TEST_CASE_FIXTURE(ReadingSite, "a read without news waits for a write at the rep
   }
 }
 
+TEST_CASE("a page leaves out exactly the actors that its read has named with the same dots") {
+  causal::Seen since;
+  for (std::uint64_t actor = 1; actor <= 70; ++actor) since.join(dots_of({1, 3}, {actor}));
+  causal::Seen seen = since.without(dots_of({1, 3}, {2})).without(dots_of({3}, {4}));
+  seen.add({ActorId{5}, 4});
+  wire::PartitionPage page{.seen = seen};
+  omit_known_actors(page, since);
+  CHECK(page.seen.actors().size() == 2 + 70 - 64);
+  restore_known_actors(page, since);
+  CHECK(page.seen == seen);
+}
+
 TEST_CASE("a source serves only its consumers, each for its own user") {
   ring::RingParts parts = Members().ring.parts();
   parts.policy.upgrade = ring::newest_release.upgrade;
