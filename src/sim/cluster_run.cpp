@@ -51,6 +51,7 @@ void ClusterRun::watch_host(HostIndex host) {
       lost_votes_.on_second_ring(host);
     moves_.on_committed(host, command, answer, world_.now());
     deliveries_.on_committed(host, command, answer, world_.now());
+    if (config_.sites && answer) count_link_paths(command, *answer, result_.paths);
     journal_.on_committed(host, moves_.ring_of(host));
   };
   disk.on_opened = [this](Disk& opened) { ledger_.on_opened(opened); };
@@ -248,8 +249,10 @@ void ClusterRun::conclude(Findings& findings) {
   result_.actors += ledger_.actors();
   result_.restored += archivist_.restored();
   result_.restored_large += archivist_.restored_large();
-  for (HostIndex host = 0; host < world_.hosts(); ++host)
+  for (HostIndex host = 0; host < world_.hosts(); ++host) {
     result_.resyncs += world_.host(host).noticed(port::NoticeKind::resynced);
+    if (config_.sites) count_link_paths(world_.host(host), result_.paths);
+  }
 }
 
 void ClusterRun::excuse_split(Findings& findings, Instant end) {

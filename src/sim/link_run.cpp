@@ -42,10 +42,12 @@ LinkRun::LinkRun(SitesSetting setting, LinkedWorlds& worlds, std::vector<Violati
 }
 
 std::vector<Fault> LinkRun::draw_faults(Duration length) {
-  SiteTerrain terrain{setting_.links, setting_.rolls_back};
-  if (setting_.is_mesh() && !setting_.links_late && !setting_.rolls_back)
-    terrain.promote = [this](SiteIndex site, bool force) { homes_.promote(site, force, [](const Result<>&) {}); };
-  return draw_site_faults(random_, worlds_, terrain, length);
+  const auto promote = [this](SiteIndex site, bool force) {
+    homes_.promote(site, force, [this, force](const Result<>& moved) {
+      promoted_[force ? "promoted_by_force" : "promoted"] += moved ? 1 : 0;
+    });
+  };
+  return draw_site_faults(random_, worlds_, {setting_.links, setting_.rolls_back, promote}, length);
 }
 
 void LinkRun::start(Instant until) {
@@ -53,7 +55,7 @@ void LinkRun::start(Instant until) {
   keep_adding(1ms * static_cast<int>(random_.below(25'000)));
   for (const Route route : setting_.links) keep_waiting(route);
   // Until it is linked, each site is its own home.
-  if (setting_.has_atomic_keys()) homes_.start(until, setting_.links_late ? 1 : setting_.sites);
+  homes_.start(until, setting_.links_late ? 1 : setting_.sites);
 }
 
 void LinkRun::keep_adding(Duration pause) {
@@ -102,8 +104,11 @@ bool LinkRun::add_links() {
 bool LinkRun::resume() {
   if (!insist("liveness", "link resume", [this] { return worlds_.resume_paused(); }) || !add_links()) return false;
   if (homes_.promotions().empty()) return true;
-  const SiteIndex home = random_.below(setting_.sites);
-  return insist("link promote", [&](const auto& done) { homes_.promote(home, false, done); });
+  SiteIndex home = random_.below(setting_.sites);
+  return insist("link promote", [&](const auto& done) {
+    if (!setting_.is_mesh()) home = (home + 1) % setting_.sites;  // it may have no link from the present home
+    homes_.promote(home, false, done);
+  });
 }
 
 bool LinkRun::wait_for_all() {
@@ -201,6 +206,14 @@ std::string LinkRun::check(const AtomicTolerance& tolerance, const std::vector<F
   for (OpId id = 0; id < history.size(); ++id)
     if (history[id].key == found.front().key && history[id].outcome() != Outcome::refused) of_key.insert(id);
   return story_of(history, of_key, faults);
+}
+
+void LinkRun::count(PathCounts& paths) const {
+  paths.insert(promoted_.begin(), promoted_.end());
+  paths[setting_.sites == 2 ? "two_sites" : "three_sites"] = 1;
+  paths["not_fully_linked"] = setting_.is_mesh() ? 0 : 1;
+  paths["linked_late"] = setting_.links_late ? 1 : 0;
+  paths["link_waits"] = worlds_.linkage().waits.size();
 }
 
 std::string LinkRun::text() const {

@@ -28,6 +28,8 @@ class LinkRun {
   void verify();
   /// Applies the rules for homes. Returns the story of the first violation.
   std::string check(const AtomicTolerance& tolerance, const std::vector<Fault>& faults, Verdict& verdict);
+  /// Adds the layout of the sites, and the commands that have succeeded.
+  void count(PathCounts& paths) const;
   /// Returns the sites, the waits and the suspensions, for the story of a failure.
   std::string text() const;
 
@@ -50,6 +52,7 @@ class LinkRun {
   HomeClients homes_;
   Instant until_;
   std::size_t added_{};  ///< links
+  PathCounts promoted_;
 };
 
 }  // namespace starling::sim

@@ -9,7 +9,7 @@ core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash
 sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [
-    base_lib, format_lib, ring_lib, wire_lib, port_lib, node_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
+    base_lib, format_lib, ring_lib, wire_lib, port_lib, node_sound, sites_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
     redis_format_lib, redis_lua_lib, redis_lib,
     causal_sound, storage_sound, links_sound, request_protocols_sound, cluster_protocols_sound]
   core_objects += room.extract_all_objects(recursive: false)
@@ -23,7 +23,7 @@ endif
 planted_core_lib = static_library('planted_core',
   causal_planted, storage_planted, links_planted, protocols_planted, node_planted, gateway_planted,
   objects: core_objects,
-  include_directories: src_include, cpp_args: planted_args, dependencies: [fmt] + core_headers)
+  include_directories: src_include, cpp_args: [planted_args, callback_args], dependencies: [fmt] + core_headers)
 
 sim_lib = static_library('sim',
   'apart.cpp', 'dump.cpp', 'mutants.cpp', 'pressure.cpp', 'recovery.cpp', 'scaling.cpp', 'setting.cpp', 'settling.cpp',
@@ -33,7 +33,7 @@ sim_lib = static_library('sim',
   'faults/network_faults.cpp', 'faults/orders.cpp',
   'model/fault.cpp',
   'monitors/availability.cpp', 'monitors/conditions.cpp', 'monitors/deliveries.cpp', 'monitors/ledger.cpp',
-  'monitors/moves.cpp',
+  'monitors/link_paths.cpp', 'monitors/moves.cpp',
   'workloads/archivist.cpp', 'workloads/atomic_clients.cpp', 'workloads/atomic_workload.cpp',
   'workloads/backup_client.cpp', 'workloads/clients.cpp', 'workloads/collection_clients.cpp',
   'workloads/expiry_clients.cpp', 'workloads/file_clients.cpp', 'workloads/lost_votes.cpp', 'workloads/maintenance.cpp',

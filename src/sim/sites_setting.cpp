@@ -58,11 +58,11 @@ Setting SitesSetting::setting_of(SiteIndex site) const {
   setting.files = shared.chance(1, 3);
   setting.collections = trial.collections.value_or(shared.chance(1, 3));
   setting.expiry = shared.chance(2, 3) || trial.data_model;
-  setting.atomic = (shared.chance(1, 5) || trial.data_model) && site == 0 && has_atomic_keys();
+  setting.atomic = (shared.chance(1, 5) || trial.data_model) && site == 0;
   setting.backups &= site == 1;
   if (rolls_back == site) {
     setting.rolls_back = true;
-    setting.loses_state = setting.announces_restores = setting.backups = false;
+    setting.loses_state = setting.announces_restores = setting.backups = setting.atomic = false;
   }
   return setting;
 }

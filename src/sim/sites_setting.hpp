@@ -19,8 +19,6 @@ struct SitesSetting {
   TrialConfig config_of(SiteIndex site) const;
   Setting setting_of(SiteIndex site) const;
   bool is_mesh() const { return links.size() == sites * (sites - 1); }
-  /// Returns whether clients use atomic keys. Their first home is site 0.
-  bool has_atomic_keys() const { return rolls_back != SiteIndex{0}; }
   /// Returns a line for the story of a failure.
   std::string text() const;
 

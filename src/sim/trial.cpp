@@ -144,6 +144,7 @@ class Trial {
   }
 
   void count() {
+    if (links_) links_->count(result_.paths);
     result_.seed = config_.seed;
     result_.events = world().agenda().done();
     result_.simulated = world().now().since_start;

@@ -10,6 +10,7 @@
 #include "sim/check/checker.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/model/fault.hpp"
+#include "sim/monitors/link_paths.hpp"
 #include "sim/setting.hpp"
 #include "sim/world/world.hpp"
 
@@ -64,6 +65,7 @@ struct TrialResult {
   std::map<std::size_t, Fault> faults;  ///< those that were not left out, by their number
   std::map<FaultKind, std::size_t> faults_by_kind;
   Coverage coverage;
+  PathCounts paths;  ///< of linked sites
   std::vector<Violation> violations;
   std::string log;    ///< what the nodes have logged, if the configuration asks for it
   std::string story;  ///< of the first key with a violation

@@ -44,6 +44,7 @@ json to_json(const Plan& plan, const sim::TrialResult& result) {
               {"recovered_ms", result.recovered_in / std::chrono::milliseconds(1)},
               {"violations", json::array()}};
   add_coverage(object, result.coverage);
+  for (const auto& [path, count] : result.paths) object["paths"][std::string(path)] = count;
   for (const auto& violation : result.violations)
     object["violations"].push_back({{"rule", violation.rule}, {"what", violation.what}});
   if (!result.violations.empty()) object["replay"] = replay_command(plan, plan.trial(result.seed));
@@ -66,6 +67,7 @@ json to_json(const Plan& plan, const Totals& totals, std::chrono::duration<doubl
               {"faults", counts_of(totals.faults)},
               {"violations", totals.violations}};
   add_coverage(object, totals.coverage);
+  for (const auto& [path, count] : totals.paths) object["paths"][std::string(path)] = count;
   for (const auto& [nodes, seeds] : totals.sizes) object["sizes"][std::to_string(nodes)] = seeds;
   if (plan.mutant) object["mutant"] = plan.mutant->name;
   return object;
@@ -133,6 +135,7 @@ void print_totals(const Plan& plan, const Totals& totals, std::chrono::duration<
   fmt::print("resynced    {} excluded members\n", totals.resyncs);
   fmt::print("faults      {}: {}\n", faults, words_of(totals.faults));
   if (const std::string names = never_drawn(totals); !names.empty()) fmt::print("never drawn {}\n", names);
+  for (const auto& [path, count] : totals.paths) fmt::print("path        {:24}{:10}\n", path, count);
   fmt::print("\n{}", totals.coverage.text());
 }
 

@@ -15,6 +15,7 @@ void Totals::add(const sim::TrialResult& result, bool was_repeated) {
   restored_large += result.restored_large;
   resyncs += result.resyncs;
   coverage.add(result.coverage);
+  for (const auto& [path, count] : result.paths) paths[path] += count;
   ++sizes[result.hosts];
   simulated += result.simulated;
   for (const auto& [kind, count] : result.faults_by_kind) faults[kind] += count;

@@ -22,6 +22,7 @@ struct Totals {
   std::uint64_t restored_large{};
   std::uint64_t resyncs{};
   sim::Coverage coverage;
+  sim::PathCounts paths;
   std::map<std::size_t, std::uint64_t> sizes;  ///< seeds, by their number of nodes
   Duration simulated{};
   std::map<sim::FaultKind, std::uint64_t> faults;

@@ -26,6 +26,16 @@ bool Linkage::is_awaited(Route route, Instant since, Instant until) const {
       awaited, [&](const Period& one) { return one.route == route && one.since <= since && until <= one.until; });
 }
 
+Instant Linkage::exchanged_by(Instant event) const {
+  Instant last = event;
+  for (const Route link : links) {
+    const auto wait =
+        std::ranges::find_if(waits, [&](const Period& one) { return one.route == link && one.since > event; });
+    last = std::max(last, wait == waits.end() ? unbounded : wait->until);
+  }
+  return last;
+}
+
 bool Linkage::may_be_undone(const Op& write, Instant by) const {
   return std::ranges::any_of(rollbacks, [&](const Rollback& one) {
     return one.site == write.site && write.ended >= one.since && write.began <= one.until && one.until <= by;

@@ -35,6 +35,8 @@ struct Linkage {
   bool leads(Route route) const { return earliest_arrival(route, {}) != unbounded; }
   /// Returns whether expiry at `route.to` waited for the writes of `route.from` throughout this interval.
   bool is_awaited(Route route, Instant since, Instant until) const;
+  /// Returns when each link has completed a wait that began after the event, or `unbounded`.
+  Instant exchanged_by(Instant event) const;
   /// Returns whether a rollback may have taken the write from its site by then.
   bool may_be_undone(const Op& write, Instant by) const;
 

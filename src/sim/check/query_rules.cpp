@@ -129,10 +129,10 @@ class QueryCheck {
       for (const OpId id : key.writes()) {
         const Op& put = key.op(id);
         if (put.kind != Op::Kind::put || put.began < watch.began || put.ended >= due) continue;
-        const Op read{.key = put.key, .strength = watch.strength, .began = due, .ended = watch.ended, .site = watch.site};
+        const Op read{
+            .key = put.key, .strength = watch.strength, .began = due, .ended = watch.ended, .site = watch.site};
         demand(put.key, page, fmt::format("waited for over a second after put #{}", id), [&](Exemptions allowed) {
-          return (page.disturbance && allowed.has(*page.disturbance)) ||
-                 !key.is_shown_to(read, id, allowed);
+          return (page.disturbance && allowed.has(*page.disturbance)) || !key.is_shown_to(read, id, allowed);
         });
       }
     }

@@ -43,10 +43,9 @@ bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions 
   constexpr Duration read_repair = 1s, read_repair_under_faults = 10s, anti_entropy = 20min;
   const Op& put = key.op(id);
   if (!allowed.has(Exemption::late_attempt) || !put.may_be_twice()) return false;
-  // Between sites the attempts meet only when a link has carried both, so the rules for the end judge them.
-  if (key.sites() > 1 && involves_other_site(key, id, read)) return true;
+  const bool has_crossed = key.sites() > 1 && involves_other_site(key, id, read);
   if (const auto at = key.calm(read.site).latest_start(anti_entropy, read.began);
-      at > put.ended &&
+      at > put.ended && !has_crossed &&
       is_gone(key, id, {.key = put.key, .strength = Op::Strength::all, .began = *at, .ended = *at, .site = read.site},
               allowed))
     return false;
@@ -57,6 +56,11 @@ bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions 
     if (earlier.strength == Op::Strength::one || earlier.ended + read_repair >= read.began) return false;
     const bool shows =
         earlier.values.contains(id) && !may_show_retry;  // the stranded attempt, so it asked that replica
+    // The site that can tell that both attempts are one write must get this one, and answer.
+    if (has_crossed)
+      return shows && is_gone(key, id, earlier, allowed) && !key.linkage().may_be_undone(earlier, read.ended) &&
+             key.linkage().exchanged_by(key.linkage().exchanged_by(earlier.ended + read_repair_under_faults)) <
+                 read.began;
     const bool repairs = earlier.reader == Op::Reader::client && !earlier.scanned && earlier.began > put.ended &&
                          (shows || (earlier.strength == Op::Strength::all && !put.sloppy));
     const bool is_repaired = (shows && earlier.began + read_repair_under_faults < read.began) ||

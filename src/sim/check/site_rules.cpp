@@ -31,6 +31,8 @@ class HomeCheck {
       : history_(history), promotions_(promotions), linkage_(linkage), tolerance_(tolerance), verdict_(verdict) {
     for (const Promotion& one : promotions)
       if (one.forced) first_forced_ = std::min(first_forced_, one.began);
+    for (const Linkage::Rollback& one : linkage.rollbacks)
+      if (may_have_been_home(one.site, one.until)) first_forced_ = std::min(first_forced_, one.until);
     for (const AtomicOp& op : history)
       if (op.answer.applied) acknowledged_.insert(op.value);
   }
@@ -72,6 +74,11 @@ class HomeCheck {
   }
 
  private:
+  bool may_have_been_home(SiteIndex site, Instant by) const {
+    return site == 0 ||
+           std::ranges::any_of(promotions_, [&](const Promotion& one) { return one.site == site && one.began <= by; });
+  }
+
   /// Returns the time before which all writes are known at the site of the read.
   Instant fresh_since(const AtomicOp& read) const {
     Instant since = fresh_since(read, 0);
@@ -102,6 +109,7 @@ class HomeCheck {
   }
 
   bool reuses_version(const AtomicOp& write, const AtomicOp& earlier, Exemptions allowed) const {
+    if (is_undone(earlier.began(), earlier.ended(), write)) return false;
     return earlier.answer.applied && earlier.ended() < first_forced_ &&
            earlier.answer.version >= write.answer.version && tolerance_.clocks.late({}, write.ended(), allowed) < 30min;
   }

@@ -24,6 +24,8 @@ struct Promotion {
 ///   order at some moment since the start of the last `link wait`.
 /// - "copies": until then, the reads of a site never go back to an older version.
 /// - "fencing": after a forced promotion, new versions still exceed all versions from before it.
+///
+/// The rollback of a site that has been the home counts as a forced promotion.
 void check_homes(const AtomicHistory& history, const std::vector<Promotion>& promotions, const Linkage& linkage,
                  const AtomicTolerance& tolerance, Verdict& verdict);
 

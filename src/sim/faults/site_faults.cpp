@@ -103,7 +103,7 @@ std::vector<Fault> draw_site_faults(Random& random, LinkedWorlds& worlds, const 
              [&](Route way) { return narrow_site_link(ways, way, 2000U << random.below(6)); });
   if (random.chance(1, 5)) add_some(FaultKind::site_loss, 1, [&](Route) { return site_loss(worlds); });
   if (random.chance(1, 3)) add_some(FaultKind::suspension, 2, [&](Route way) { return suspension(worlds, way.from); });
-  if (terrain.promote && random.chance(2, 3))
+  if (random.chance(1, 2))
     add_some(FaultKind::promotion, 4, [&](Route) { return promotion(terrain, random.chance(1, 5)); });
   if (terrain.rolls_back) add(FaultKind::site_rollback, *terrain.rolls_back, site_rollback(worlds));
   return faults;

@@ -13,7 +13,7 @@ namespace starling::sim {
 struct SiteTerrain {
   std::vector<Route> links;
   std::optional<SiteIndex> rolls_back{};  ///< this site does, once
-  /// Moves a home to the site, by force if the flag is set. Empty: homes stay.
+  /// Moves a home to the site, by force if the flag is set.
   std::function<void(SiteIndex, bool)> promote{};
 };
 

@@ -11,7 +11,7 @@ namespace starling::sim {
 
 namespace {
 
-std::string text_of(const causal::Sibling& sibling) {
+std::string label_of(const causal::Sibling& sibling) {
   if (causal::is_retry_record(sibling)) return "retry";
   if (sibling.tombstone) return "tombstone";
   return causal::is_touch(sibling) ? "touch" : "#" + sibling.value.substr(0, sibling.value.find(':'));
@@ -22,7 +22,7 @@ std::string text_of(const causal::Sibling& sibling) {
 std::string text_of(const causal::Object& row) {
   std::string text;
   for (const causal::Sibling& sibling : row.siblings)
-    text += fmt::format("{:.4}:{}={} ", to_string(sibling.dot.actor), sibling.dot.n, text_of(sibling));
+    text += fmt::format("{:.4}:{}={} ", to_string(sibling.dot.actor), sibling.dot.n, label_of(sibling));
   text += "over";
   for (const auto& [actor, n] : row.context.entries()) text += fmt::format(" {:.4}:{}", to_string(actor), n);
   return text;

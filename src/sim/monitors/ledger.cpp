@@ -69,9 +69,6 @@ void Ledger::on_linked(const storage::Command& command, const Result<storage::An
   if (const auto* merge = std::get_if<storage::MergeLinked>(&command); merge && answer) witness(merge->partitions);
   const auto* remove = std::get_if<storage::DeleteAbsent>(&command);
   if (remove && answer) on_deleted(*remove, std::get<storage::DeleteAbsentAnswer>(*answer));
-  constexpr int keys_of_a_trial_max = 100;
-  if (remove && !answer && answer.error().code == ErrorCode::storage_failed)
-    for (int dots = keys_of_a_trial_max; dots > 0; --dots) in_doubt_[remove->keys.partition].insert(0);
 }
 
 void Ledger::on_deleted(const storage::DeleteAbsent& command, const storage::DeleteAbsentAnswer& answer) {

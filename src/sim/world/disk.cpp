@@ -16,6 +16,8 @@ namespace {
 constexpr Duration hop = 20us;
 /// As the disk thread: after so long without work there is time for the larger housekeeping.
 constexpr Duration idle_after = 1s;
+/// A few rows, so that the passes of a link take several pages.
+constexpr std::uint32_t small_page_bytes = 1024;
 
 }  // namespace
 
@@ -52,6 +54,8 @@ Result<storage::BootRecord> Disk::open() {
 }
 
 void Disk::submit(port::Ticket ticket, storage::Command command) {
+  if (auto* read = std::get_if<storage::ReadChanges>(&command); read && has_small_change_cache_)
+    read->bytes_max = std::min(read->bytes_max, small_page_bytes);
   if (passes_sync(command)) {
     auto read = scheduler_->read(ticket, command);
     if (read && on_committed) on_committed(command, *read);

@@ -50,7 +50,7 @@ class Disk {
   void use(EngineKind kind);
   /// Without a process.
   void send(storage::Sending sending) { sending_ = sending; }
-  /// From the next start on, links and the change feed soon have to walk the index.
+  /// From the next start on, links and the change feed soon have to walk the index. Links also get small pages.
   void shrink_change_cache() { has_small_change_cache_ = true; }
   void make_cold() { directory_->make_cold(); }
 
