@@ -1,4 +1,5 @@
 # Prometheus alerting rules. Each runbook annotation names the manual's entry for that alert.
+# If Prometheus scrapes several clusters, give the targets of each its own value of the label `site`.
 groups:
   - name: starling
     rules:
@@ -35,7 +36,7 @@ groups:
           runbook: "docs/operate/monitoring.md#starlingquorumlost"
 
       - alert: StarlingNoFailureTolerated
-        expr: starling_failures_tolerated == 0 and on (instance) starling_partitions_short{left="majority"} > 0
+        expr: starling_failures_tolerated == 0 and on (site, instance) starling_partitions_short{left="majority"} > 0
         for: 15m
         annotations:
           summary: "One more failure would cause quorum loss, as seen from {{ $labels.instance }}"
@@ -52,8 +53,8 @@ groups:
 
       - alert: StarlingRequestsFail
         expr: |
-          sum by (instance) (rate(starling_requests_total{outcome=~"UNAVAILABLE|TIMED_OUT|IN_DOUBT|OVERLOADED|NOT_READY|DISK_FULL|STORAGE_FAILED"}[5m]))
-            > 0.01 * sum by (instance) (rate(starling_requests_total[5m]))
+          sum by (site, instance) (rate(starling_requests_total{outcome=~"UNAVAILABLE|TIMED_OUT|IN_DOUBT|OVERLOADED|NOT_READY|DISK_FULL|STORAGE_FAILED"}[5m]))
+            > 0.01 * sum by (site, instance) (rate(starling_requests_total[5m]))
         for: 5m
         annotations:
           summary: "The error rate of {{ $labels.instance }} is above 1 %"
@@ -61,11 +62,11 @@ groups:
           runbook: "docs/operate/monitoring.md#starlingrequestsfail"
 
       - alert: StarlingRingsDiffer
-        expr: max(starling_ring_epoch) != min(starling_ring_epoch)
+        expr: max by (site) (starling_ring_epoch) != min by (site) (starling_ring_epoch)
         for: 5m
         annotations:
           summary: "Nodes disagree on the ring epoch"
-          description: "A node may be cut off from the others. Compare 'kvcli status' on each node."
+          description: "A node may be cut off from the others. Compare 'kvcli status' on each node. Several clusters need the label 'site'."
           runbook: "docs/operate/monitoring.md#starlingringsdiffer"
 
       - alert: StarlingDiskFills
@@ -187,7 +188,7 @@ groups:
           runbook: "docs/operate/monitoring.md#starlingloginsfail"
 
       - alert: StarlingTokenExpires
-        expr: min by (job, user, token) (starling_token_remaining_seconds) < 14 * 24 * 3600
+        expr: min by (job, site, user, token) (starling_token_remaining_seconds) < 14 * 24 * 3600
         for: 1m
         annotations:
           summary: "A token of user {{ $labels.user }} expires within 14 days"
@@ -211,7 +212,7 @@ groups:
           runbook: "docs/operate/monitoring.md#starlinguserlimited"
 
       - alert: StarlingLinkLagging
-        expr: max by (job, link, direction) (starling_link_lag_seconds) > 300
+        expr: max by (job, site, link, direction) (starling_link_lag_seconds) > 300
         for: 1m
         annotations:
           summary: "The link {{ $labels.link }} ({{ $labels.direction }}) is over five minutes behind"
@@ -219,7 +220,7 @@ groups:
           runbook: "docs/operate/monitoring.md#starlinglinklagging"
 
       - alert: StarlingLinkSuspended
-        expr: max by (job, link, direction) (starling_link_suspended) > 0
+        expr: max by (job, site, link, direction) (starling_link_suspended) > 0
         for: 10m
         annotations:
           summary: "The link {{ $labels.link }} ({{ $labels.direction }}) is suspended"

@@ -10,7 +10,7 @@ BOARD = json.loads((TOP / "configs/monitoring/grafana.json").read_text())
 GRAPHS = [panel for panel in BOARD["panels"] if panel["type"] != "row"]
 RULES = {rule.split()[0]: rule.split("annotations:")[0]
          for rule in (TOP / "configs/monitoring/alerts.yml").read_text().split("- alert: ")[1:]}
-FILTER = {'job="starling"', 'instance=~"$node"'}
+FILTER = {'job="starling"', 'site=~"$site"', 'instance=~"$node"'}
 
 
 def query(graph):

@@ -33,7 +33,7 @@ def fetch(url):
 
 def expression(graph, nodes):
     """Returns a graph's query for the nodes that match a pattern, with a window that suits a test of seconds."""
-    return query(graph).replace("$__rate_interval", "5s").replace("$node", nodes)
+    return query(graph).replace("$__rate_interval", "5s").replace("$site", ".*").replace("$node", nodes)
 
 
 class MetricsTest(harness.SystemTest):
@@ -78,6 +78,21 @@ class MetricsTest(harness.SystemTest):
     def firing(self, server):
         alerts = json.loads(fetch(f"{server}/alerts"))["data"]["alerts"]
         return {alert["labels"]["alertname"] for alert in alerts if alert["state"] == "firing"}
+
+    def test_the_alerts_tell_two_sites_apart(self):
+        """Both have pods of the same names. Only east's nodes disagree, and only its link lags."""
+        link = 'starling_link_lag_seconds{link="north", direction="from", '
+        samples = {("starling_ring_epoch{", "west"): (3, 3), ("starling_ring_epoch{", "east"): (7, 8),
+                   (link, "west"): (1, 2), (link, "east"): (1, 400)}
+        series = [{"series": f'{metric}site="{site}", instance="db-{number}"}}', "values": f"{value}x10"}
+                  for (metric, site), values in samples.items() for number, value in enumerate(values)]
+        firing = {"expr": 'count by (alertname, site) (ALERTS{alertstate="firing"})', "eval_time": "9m",
+                  "exp_samples": [{"labels": f'{{alertname="{alert}", site="east"}}', "value": 1}
+                                  for alert in ("StarlingRingsDiffer", "StarlingLinkLagging")]}
+        (self.root / "sites.yml").write_text(json.dumps({
+            "rule_files": [str(MONITORING / "alerts.yml")],
+            "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", self.root / "sites.yml")
 
     def test_prometheus_reads_the_metrics_and_the_alerts_and_the_board_find_theirs(self):
         nodes = self.cluster_with_http()

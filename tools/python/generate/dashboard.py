@@ -15,6 +15,7 @@ Fields = dict[str, str]
 MONITORING = ROOT / "configs/monitoring"
 DATASOURCE = {"type": "prometheus", "uid": "${source}"}
 JOB = 'job="starling"'
+SITE = 'site=~"$site"'
 METRIC = re.compile(r"\b(up|(?:starling|process)_\w+)\b(?:\{(.*?)\})?")
 GRID_WIDTH, PANEL_HEIGHT, COLUMNS = 24, 8, 3
 
@@ -44,7 +45,7 @@ def describe(name: str, rule: Fields) -> str:
 def for_selected_nodes(metric: re.Match[str]) -> str:
     """Returns the metric with the dashboard's filter. The label `node` would not do, because it names a peer."""
     name, matchers = metric.groups()
-    return name + "{" + ", ".join(filter(None, [JOB, 'instance=~"$node"', matchers])) + "}"
+    return name + "{" + ", ".join(filter(None, [JOB, SITE, 'instance=~"$node"', matchers])) + "}"
 
 
 def graph(title: str, panel: Fields, rules: dict[str, Fields]) -> Json:
@@ -87,20 +88,25 @@ def panels() -> Iterator[Json]:
             top += PANEL_HEIGHT
 
 
-def grafana_json() -> str:
-    """Returns the text of grafana.json."""
-    source = {"name": "source", "label": "Prometheus", "type": "datasource", "query": "prometheus"}
-    node = {
-        "name": "node", "label": "Node", "type": "query", "datasource": DATASOURCE,
-        "query": f"label_values(up{{{JOB}}}, instance)",  # `up` also lists the nodes that are down
+def selector(title: str, label: str, matchers: str) -> Json:
+    """Returns a variable that selects among a label's values. "All" includes the targets without that label."""
+    return {
+        "name": title.lower(), "label": title, "type": "query", "datasource": DATASOURCE,
+        "query": f"label_values(up{{{matchers}}}, {label})",  # `up` also lists the nodes that are down
         "multi": True, "includeAll": True, "allValue": ".*", "current": {"text": "All", "value": "$__all"},
         "refresh": 2,  # whenever the time range changes
         "sort": 1,  # alphabetically
     }
+
+
+def grafana_json() -> str:
+    """Returns the text of grafana.json."""
+    source = {"name": "source", "label": "Prometheus", "type": "datasource", "query": "prometheus"}
+    filters = [selector("Site", "site", JOB), selector("Node", "instance", f"{JOB}, {SITE}")]
     return json.dumps({
         "title": "Starling", "uid": "starling", "schemaVersion": 37, "version": 1,
         "refresh": "30s", "time": {"from": "now-3h", "to": "now"},
         "graphTooltip": 1,  # all graphs share the crosshair
-        "templating": {"list": [source, node]},
+        "templating": {"list": [source, *filters]},
         "panels": [{"id": number, **panel} for number, panel in enumerate(panels(), 1)],
     }, indent=1) + "\n"

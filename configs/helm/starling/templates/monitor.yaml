@@ -26,6 +26,7 @@ spec:
       # The alerts expect this job, and a pod's name outlives its address.
       relabelings:
         - {action: replace, targetLabel: job, replacement: starling}
+        - {action: replace, targetLabel: site, replacement: {{ print $.Release.Namespace "/" $.Name | quote }} }
         - action: replace
           targetLabel: instance
           sourceLabels: [__meta_kubernetes_pod_name]
