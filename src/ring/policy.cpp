@@ -151,7 +151,9 @@ bool is_policy_name(std::string_view name) {
          std::ranges::all_of(name, is_allowed);
 }
 
-PolicyChange policy_change(SitesChange change) { return {.kind = ChangeKind::sites, .sites = Boxed(std::move(change))}; }
+PolicyChange policy_change(SitesChange change) {
+  return {.kind = ChangeKind::sites, .sites = Boxed(std::move(change))};
+}
 
 const User* Policy::find(std::string_view name) const {
   const auto user = std::ranges::lower_bound(users, name, {}, &User::name);
@@ -250,7 +252,9 @@ Result<Policy> apply(Policy policy, const PolicyChange& change, ClusterId self) 
   }
   const bool of_bucket = change.kind == ChangeKind::set_bucket;
   const bool of_sites = change.kind == ChangeKind::sites;
-  auto valid = check_upgraded(policy, of_sites ? Feature::links : of_bucket ? Feature::bucket_defaults : Feature::users);
+  auto valid = check_upgraded(policy, of_sites    ? Feature::links
+                                      : of_bucket ? Feature::bucket_defaults
+                                                  : Feature::users);
   if (valid) valid = check_change(change);
   if (valid && of_bucket) valid = change_bucket(policy, change.bucket);
   if (valid && of_sites) valid = change_sites(policy, *change.sites, self);

@@ -1,5 +1,9 @@
 """The commands of `kvcli link` and `kvcli feed`, as an operator uses them."""
 
+import json
+import shlex
+import tomllib
+
 import harness
 import sites_harness
 
@@ -15,14 +19,13 @@ class LinkCommands(sites_harness.SitesTest):
         self.assertRegex(east.kvcli("link", "list").stdout, r"(?s)west +from +running.*all buckets +west")
         self.assertIn("All 2 keys are equal", east.kvcli("link", "verify").stdout)
         self.assertIn("the link from 'west' was added", east.kvcli("cluster", "events").stdout)
-        self.assertNotIn("stl_", east.kvcli("-f", "json", "status").stdout)
 
         east.kvcli("link", "suspend", "west")
         self.assertIn("kvcli link resume west", east.kvcli("status").stdout)
         self.assertIn("resume", east.kvcli("link", "wait", code=1).stderr)
         east.kvcli("link", "resume", "west")
         with west.relay.cut():
-            self.assertIn("from west", east.kvcli("link", "wait", "--for", "1s", code=6).stderr)
+            self.assertIn("from west", east.kvcli("link", "wait", "--for", "0s", code=6).stderr)
         east.wait()
 
         east.kvcli("item", "put", "chat", "1", "only here")
@@ -32,6 +35,24 @@ class LinkCommands(sites_harness.SitesTest):
         east.kvcli("link", "remove", "west", "--direction", "to", code=3)
         self.assertIn("writes all its atomic keys", east.kvcli("link", "remove", "west").stdout)
         self.assertEqual(east.kvcli("atomic", "add", "visits").stdout.strip(), "2")
+
+    def test_the_audit_log_names_a_reader_once_and_nothing_shows_the_login(self):
+        audit = self.root / "audit.log"
+        west, east = self.sites(size=1, **{"security.audit_log": str(audit), "log.level": "debug"})
+        login = self.root / "east.login"
+        west.kvcli("user", "add", "east", "--role", "link", "-o", login)
+        east.kvcli("link", "add", "west", west.link_address(), "--link-login", login)
+        east.wait()
+        west.kvcli("feed", "read", "--once")
+        entries = [json.loads(line) for line in audit.read_text().splitlines()]
+        for method in ("link.call", "feed.read"):
+            self.assertEqual([entry["event"] for entry in entries if entry.get("method") == method], ["export"])
+
+        east.kvcli("backup", self.root / "backup")
+        shown = [east.kvcli("-f", "json", *command.split()).stdout for command in ("status", "ring", "link list")]
+        shown += [path.read_text("latin-1") for pattern in ("audit.log", "*/*/log", "backup/**/*")
+                  for path in self.root.glob(pattern) if path.is_file()]
+        self.assertNotIn(tomllib.loads(login.read_text())["token"], "".join(shown))
 
     def test_mistakes_are_explained(self):
         site = self.site("alone", size=1, secured=False)
@@ -46,11 +67,15 @@ class LinkCommands(sites_harness.SitesTest):
             ("link set west", 2, "--link-login"),
             ("link suspend west", 3, "kvcli link list"),
             ("link promote", 2, "--all"),
+            ("link promote --from ''", 2, "it is empty"),
+            (f"link add west {unused} --home ''", 2, "it is empty"),
+            ("link wait ''", 2, "it is empty"),
+            ("link verify ''", 2, "it is empty"),
             ("feed add index --user nobody", 3, "kvcli user list"),
             ("feed remove index", 3, "kvcli feed list"),
         ]:
             with self.subTest(command):
-                self.assertIn(message, site.kvcli(*command.split(), code=code).stderr)
+                self.assertIn(message, site.kvcli(*shlex.split(command), code=code).stderr)
 
 
 if __name__ == "__main__":

@@ -98,6 +98,8 @@ void audit_bulk_access(const Guard& guard, const Call& call, const Action& actio
   } else if (const auto* deletion = std::get_if<op::DeleteRange>(&action)) {
     const ring::ItemNames names = ring::split_item(deletion->range.collection).value();
     guard.audit(Kind::clear, method.name, names.bucket, {}, names.collection.substr(0, audit_subject_bytes_max));
+  } else if (const auto* feed = std::get_if<op::ReadFeed>(&action)) {
+    guard.audit(call.options.keys_only ? Kind::scan : Kind::export_all, method.name, named_bucket(*feed).value_or(""));
   } else if (method.permission == Permission::link) {
     guard.audit(Kind::export_all, method.name);
   } else if (method.permission == Permission::backup) {

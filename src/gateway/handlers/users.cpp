@@ -49,9 +49,8 @@ ring::Grants read_grants(Arguments& arguments) {
   std::set<Bytes> named = read_set(arguments, protocol::roles);
   for (const UserRole& role : user_roles) grants.*role.granted = named.erase(Bytes(role.name)) > 0;
   if (!named.empty())
-    arguments.fail(ErrorCode::invalid,
-                   fmt::format("there is no role {}: use monitor, backup, link or admin",
-                               gateway::quoted(*named.begin())));
+    arguments.fail(ErrorCode::invalid, fmt::format("there is no role {}: use monitor, backup, link or admin",
+                                                   gateway::quoted(*named.begin())));
   return grants;
 }
 

@@ -18,7 +18,7 @@ struct LinkArguments {
   std::string home;
   std::string direction;
   std::string user;
-  std::chrono::milliseconds wait_max{};  ///< zero: no limit
+  std::chrono::milliseconds wait_max = std::chrono::milliseconds::max();
   bool repair{};
   api::PromoteOptions promotion;
 };

@@ -99,7 +99,9 @@ ExitCode remove_link(Session& session, api::Client& client, const LinkArguments&
          .message = fmt::format("there is no such link with '{}'; 'kvcli link list' shows them", arguments.name)});
   std::string summary = fmt::format("Removed here. If {} still runs, remove the link there too.", arguments.name);
   if (done && had_copies && !has_home_elsewhere(client))
-    summary += " This cluster now writes all its atomic keys itself.";
+    summary +=
+        " This cluster now writes all its atomic keys itself. Their former home does so too, so the two can grant "
+        "the same lock.";
   return print_link_change(session, done, summary);
 }
 

@@ -55,10 +55,9 @@ void print_differences(const api::LinkComparison& total, bool repairs) {
 ExitCode wait_for_links(Session& session, api::Client& client, const LinkArguments& arguments) {
   const auto began = std::chrono::steady_clock::now();
   const auto has_time = [&] {
-    return arguments.wait_max == 0ms || std::chrono::steady_clock::now() - began < arguments.wait_max;
+    return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) < arguments.wait_max;
   };
-  const auto timeout =
-      arguments.wait_max == 0ms ? wait_call_max : std::clamp(arguments.wait_max, 1000ms, wait_call_max);
+  const auto timeout = std::clamp(arguments.wait_max, 1000ms, wait_call_max);
   Progress progress("partitions", 3s);
   auto reached = api::Links(client).wait(arguments.name, {}, timeout);
   while (reached && !reached->pending.empty() && has_time()) {

@@ -26,7 +26,7 @@ void add_link_changes(const Builder& build, CLI::App& link, const SharedLinkArgu
   CLI::App* add = on_site("add", "Begin to pull another site's data into this cluster", add_link);
   add->footer("A link has one direction. If both sites take writes, add a link at each.");
   add_source_options(add, *arguments)->required();
-  tools::add_flag(*add, protocol::first_home, arguments->home)->option_text("here|NAME");
+  refuse_empty_value(tools::add_flag(*add, protocol::first_home, arguments->home)->option_text("here|NAME"));
   add_source_options(on_site("set", "Change a link's addresses or login", set_link), *arguments);
   for (CLI::App* command :
        {on_site("suspend", "Pause the links with a site, and keep no garbage for them", suspend_link),
@@ -41,12 +41,12 @@ void add_link_checks(const Builder& build, CLI::App& link, const SharedLinkArgum
   build.command(link, "list", "List the links with their lag, and the homes of atomic keys", list_links);
   CLI::App* wait = build.command(link, "wait", "Wait until all earlier writes have crossed, in both directions",
                                  arguments, wait_for_links);
-  wait->add_option("site", arguments->name, "The other site; by default all");
+  refuse_empty_value(wait->add_option("site", arguments->name, "The other site; by default all"));
   tools::add_duration(*wait, "--for", arguments->wait_max, "Give up after about this time, and exit with 6")
       ->option_text("TIME");
   CLI::App* verify = build.command(
       link, "verify", "Compare all data with a link's source, and exit with 1 if it differs", arguments, verify_link);
-  verify->add_option("site", arguments->name, "The other site, if there are several");
+  refuse_empty_value(verify->add_option("site", arguments->name, "The other site, if there are several"));
   tools::add_flag(*verify, protocol::repair_link, arguments->repair);
 }
 
@@ -58,7 +58,8 @@ void add_promote(const Builder& build, CLI::App& link, const SharedLinkArguments
       "bucket", [&options](const auto& names) { options.buckets.insert(names.begin(), names.end()); },
       "The buckets whose home moves here; '' is the default bucket");
   CLI::Option* all = tools::add_flag(*promote, protocol::promote_all, options.all)->excludes(buckets);
-  tools::add_flag(*promote, protocol::promote_from, options.from)->option_text("SITE")->excludes(buckets, all);
+  CLI::Option* from = tools::add_flag(*promote, protocol::promote_from, options.from);
+  refuse_empty_value(from->option_text("SITE")->excludes(buckets, all));
   tools::add_flag(*promote, protocol::force_promotion, options.force);
 }
 
