@@ -174,7 +174,8 @@ Result<Sites> apply(Sites sites, const SitesChange& change, ClusterId self) {
   if (auto edited = edit_sites(sites, change); !edited) return std::unexpected(std::move(edited.error()));
   std::ranges::sort(sites.links, {}, &Link::name);
   std::ranges::sort(sites.consumers, {}, &Consumer::name);
-  if (!sites.has_other_site()) sites.homes = detached(sites.homes, self);
+  // `link add` sets the homes before it adds the first link, with a conditional change.
+  if (!sites.has_other_site() && !change.homes.expected) sites.homes = detached(sites.homes, self);
   if (auto valid = check_sites(sites); !valid) return std::unexpected(std::move(valid.error()));
   return sites;
 }
