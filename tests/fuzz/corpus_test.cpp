@@ -7,6 +7,7 @@
 #include <set>
 
 #include "wire/codec.hpp"
+#include "wire/site_codec.hpp"
 
 using namespace starling;
 
@@ -28,7 +29,12 @@ std::set<std::size_t> kinds_in(const char* corpus, Decode decode) {
 }  // namespace
 
 TEST_CASE("the fuzzers begin with a message of every kind") {
-  // Fewer after a new kind of message: tools/fuzz message node --seed --keep
+  // Fewer after a new kind of message: tools/fuzz message site_message node --seed --keep
   CHECK(kinds_in("message", [](BytesView bytes) { return wire::decode_message(bytes); }).size() ==
         std::variant_size_v<wire::Message::variant>);
+  const auto decode_site_message = [](BytesView bytes) {
+    const auto decoded = wire::decode_site_message(bytes);
+    return decoded ? std::optional(decoded->message) : std::nullopt;
+  };
+  CHECK(kinds_in("site_message", decode_site_message).size() == std::variant_size_v<wire::SiteMessage::variant>);
 }
