@@ -56,7 +56,7 @@ class Security(secured.SecuredTest):
             node.log_in(login).close()
             return True
         except harness.RpcError as error:
-            self.assertEqual(error.name, "UNAUTHENTICATED")
+            self.assertEqual(error.name, "NOT_READY" if "no ring yet" in str(error) else "UNAUTHENTICATED")
             return False
 
     def certificate(self, name, days):
@@ -83,6 +83,13 @@ class OtherSoftware(Security):
         self.assertEqual((curl(*bearer, url)[0], curl(*trusting, url)[0]), (200, 401))
         for path in ("/healthz", "/readyz"):
             self.assertEqual(curl(*trusting, url + path)[0], 200, path)
+
+    def test_a_node_without_a_ring_lets_http_clients_fail_over(self):
+        shop = self.add_user(self.lone_node(), "shop", "--write", "carts")
+        waiting = self.node("waiting", cluster__init="false").start()
+        request = ("--cacert", shop.ca_file, f"https://{waiting.http}/v2/kv/ann?bucket=carts")
+        self.assertEqual(curl(*request, "-H", f"Authorization: Bearer {shop.token}")[0], 503)
+        self.assertEqual(curl(*request)[0], 401)
 
     def test_openssl_verifies_strictly_and_gets_tls_1_3_only(self):
         node = self.lone_node()

@@ -126,8 +126,7 @@ Result<> Guard::login_verdict() {
   if (!user_.empty())
     return refuse(fmt::format("the login of {} is no longer valid: the user was removed, or the {}", user_,
                               token_ ? "token replaced" : "certificate has ended"));
-  if (token_)
-    return refuse("the token is not valid here: it is wrong, replaced or removed, or this node has no ring yet");
+  if (token_) return refuse("the token is not valid here: it is wrong, replaced or removed");
   if (!remote_.certified_user.empty())
     return refuse(fmt::format("the client certificate names {}, who is no user: see kvcli user list",
                               gateway::quoted(remote_.certified_user)));

@@ -7,8 +7,13 @@ namespace starling::runtime {
 
 UserAccess::UserAccess(const Loop& loop, Log& log, node::Node& node, gateway::Gateway& gateway)
     : log_(log), node_(node), gateway_(gateway) {
-  // The loop's cached times could be from before a freeze.
-  gateway.check_users = [&] { return node.check_users(loop.now(), gateway.wall_time()); };
+  gateway.check_users = [&]() -> Result<> {
+    // Clients take a wrong login for final, and would not try another node.
+    if (epoch_ == Epoch() && node.policy().users.empty())
+      return fail(ErrorCode::not_ready, "this node has no ring yet, and so knows no users: ask another node");
+    // The loop's cached times could be from before a freeze.
+    return node.check_users(loop.now(), gateway.wall_time());
+  };
   gateway.on_token_used = [&](const TokenHash& token) { node.note_token_use(token, gateway.wall_time()); };
   update();
 }
@@ -28,7 +33,7 @@ bool UserAccess::update() {
 bool UserAccess::tick(Instant now) {
   gateway_.users.tick(now);
   const WallTime before = std::exchange(ticked_, gateway_.wall_time());
-  const auto current = gateway_.check_users();
+  const auto current = node_.check_users(now, ticked_);
   if (std::string refusal = current ? "" : current.error().message; refusal != refusal_) {
     refusal_ = std::move(refusal);
     current ? log_.announce("the list of users is current: serving them") : log_.warning(refusal_);
