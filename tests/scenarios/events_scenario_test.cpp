@@ -86,6 +86,19 @@ TEST_CASE("events: a new member learns of its own join") {
     CHECK_MESSAGE(scene.count(words) == 1, words);
 }
 
+TEST_CASE("events: a node that takes over after the loss of its disk has not left") {
+  EventScene scene;
+  Host& host = scene.world.host(2);
+  host.kill();
+  host.disk().wipe();
+  host.config().init = node::InitMode::automatic;
+  host.config().seeds = {World::address_of(0)};
+  host.start();
+  scene.run(90s);
+  CHECK(scene.count("'n2' joined the ring") == 1);
+  CHECK(scene.count("'n2' (its former id) left the ring") == 1);
+}
+
 TEST_CASE("events: an overload that comes and goes is one event, and the log is bounded") {
   EventScene scene;
   for (const char* overload : {"its disk", "", "its disk", ""}) {

@@ -192,7 +192,7 @@ TEST_CASE("on the small side of a cut the network is named first, and what force
   REQUIRE(status);
   const auto& problems = std::get<port::StatusReply>(*status).problems;
   CHECK(mentions(problems.front().what, "this node reaches 2 of 5 members"));
-  CHECK(mentions(problems.front().what, "most likely the network to the others is cut"));
+  CHECK(mentions(problems.front().what, "the others are down, or the network to them is cut"));
   const auto dry = std::get<port::ChangeReply>(scene.ask(0, {2, 3, 4}, true));
   CHECK(dry.alive_lately == std::vector<std::string>{"n2", "n3", "n4"});
   CHECK(mentions(dry.may_be_lost, "they hand over their data to the 2 remaining members, and stop"));

@@ -33,6 +33,11 @@ std::string_view member_change(const ring::Member* before, const ring::Member* a
   return after->excluded() ? "got excluded, so that garbage can be reclaimed" : "returned from exclusion";
 }
 
+bool is_staying(NodeId node, const ring::Ring& ring) {
+  const ring::Member* member = ring.find(node);
+  return member != nullptr && member->standing != ring::Standing::leaving;
+}
+
 /// Adds what has happened to the links, or to the consumers.
 template <class Entry>
 void add_link_changes(const std::vector<Entry>& before, const std::vector<Entry>& after, std::string_view noun,
@@ -78,13 +83,17 @@ std::vector<std::string> setting_changes(const ring::Ring& before, const ring::R
 }
 
 /// Returns "node 'n1'" or "nodes 'n1' and 'n2'", or nothing if a name is unknown.
-std::optional<std::string> event_subject(const std::vector<NodeId>& nodes,
-                                         const std::vector<membership::Named>& known) {
+std::optional<std::string> event_subject(const std::vector<NodeId>& nodes, const std::vector<membership::Named>& known,
+                                         const ring::Ring& ring) {
   std::vector<std::string> names;
   for (const NodeId node : nodes) {
     const auto found = std::ranges::find(known, node, &membership::Named::node);
     if (found == known.end() || found->name.empty()) return std::nullopt;
-    names.push_back(fmt::format("'{}'", found->name));
+    // After the loss of its disk, a node has a new id beside the one that leaves.
+    const bool has_successor = !is_staying(node, ring) && std::ranges::any_of(known, [&](const auto& other) {
+      return other.name == found->name && is_staying(other.node, ring);
+    });
+    names.push_back(fmt::format("'{}'{}", found->name, has_successor ? " (its former id)" : ""));
   }
   return (nodes.size() == 1 ? "node " : "nodes ") + membership::listed(std::move(names));
 }
@@ -178,13 +187,13 @@ void EventWatch::on_ring(const ring::Ring& before, const port::View& view) {
   for (const auto& [change, members] : changed) {
     // Until gossip names a new node, only the members that it has asked to join know it.
     const auto known = membership::everybody(roster_.membership.members(), roster_.joiners.waiting(before, view.now));
-    if (const auto subject = event_subject(members, known))
+    if (const auto subject = event_subject(members, known, ring))
       record(id_of(change), fmt::format("{} {}", *subject, change));
   }
 
   std::vector<std::string> others = setting_changes(before, ring);
   if (before.settled() && !ring.settled())
-    others.push_back(fmt::format("{} partitions began to move", ring.moving_partitions().size()));
+    others.push_back(fmt::format("replicas of {} partitions began to move", ring.moving_partitions().size()));
   if (!before.settled() && ring.settled()) others.emplace_back("the ring change ended");
   for (const std::string& change : others) record(id_of(change), change);
 }

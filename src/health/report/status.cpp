@@ -145,7 +145,7 @@ std::optional<port::Problem> minority_problem(const ring::Ring& ring, const std:
         how_to_start(unreachable_members(ring, peers), members, peers) + "; nothing else has to be done"};
   const auto with_address = std::ranges::find_if(away, [](const auto* member) { return bool(member->update.client); });
   return port::Problem{
-      reached + ": most likely the network to the others is cut. Without a majority the ring cannot change",
+      reached + ": the others are down, or the network to them is cut. Without a majority the ring cannot change",
       fmt::format("check that network first, and ask one of the others from where it can be reached: 'kvcli --node {} "
                   "status'. If it answers, the majority is still running: repair the network, and change nothing here. "
                   "If they are down, start them. Only if they are gone for good, with their disks, see 'kvcli cluster "

@@ -174,7 +174,7 @@ TEST_CASE_FIXTURE(Cluster, "where a majority is away the network is named first,
   gossip[3].client = *parse_address("10.0.0.4:4701");
   const auto reply = status();
   CHECK(reply.problems.front().what.find("2 of 5 members") != std::string::npos);
-  CHECK(reply.problems.front().what.find("the network to the others is cut") != std::string::npos);
+  CHECK(reply.problems.front().what.find("the network to them is cut") != std::string::npos);
   const std::string& advice = reply.problems.front().advice;
   CHECK(advice.find("kvcli --node 10.0.0.4:4701 status") < advice.find("remove --force"));
   CHECK(advice.find("remove --force") != std::string::npos);

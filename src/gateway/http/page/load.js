@@ -66,8 +66,8 @@ function showLoad(load, nodes) {
   while (loads[0].at < at - CHART_MS) loads.shift();
   const rates = chart("Requests a second", perSecond, [
     ["requests", "requests a second"],
-    ["shed", "shed"],
-    ["failed", "failed"],
+    ["shed", "shed a second"],
+    ["failed", "failed a second"],
   ]);
   const latencies = chart("Latency", latency, [
     ["p50_us", "median latency"],
