@@ -37,6 +37,7 @@ export interface Request extends Message {
 
 /** Errors that another node may not have, but that waiting does not cure. */
 const LOCAL = ["DISK_FULL", "STORAGE_FAILED", "UNAUTHENTICATED", "UNSUPPORTED"];
+const DOUBT = "the write may have been applied: ";
 const ATTEMPT_MAX = 60_000;
 const SLOW_BYTES_PER_MS = 500;
 
@@ -77,8 +78,9 @@ export class Dispatch<Reply> {
       if (reply) {
         throttle.onSuccess(needsToken);
         const { current, applied } = reply as Partial<AtomicWritten>;
-        if (this.#doubt && (current || applied === false) && !expectsVersion) break; // a late attempt may yet apply
-        return reply;
+        if (!this.#doubt || expectsVersion || !(current || applied === false)) return reply;
+        this.#error = new Refused("CONDITION_FAILED", "its retry was not applied, but a delayed attempt still may be");
+        break;
       }
       const pause = backoff(this.#tried.length, this.#error?.retryAfter);
       if (!this.#isWorthRetrying() || performance.now() + pause >= lastStart.deadline) break;
@@ -87,7 +89,7 @@ export class Dispatch<Reply> {
     let error = signal?.aborted ? aborted(signal) : this.#error;
     error ??= new Refused("TIMED_OUT", "the time was up before the call's turn: raise timeout, or make fewer calls");
     if (!this.#doubt) throw error;
-    const doubt = new InDoubt("IN_DOUBT", `the write may have been applied: ${error.message}`, { cause: error });
+    const doubt = new InDoubt("IN_DOUBT", DOUBT + error.message.replace(DOUBT, ""), { cause: error });
     throw Object.assign(doubt, { acked: this.#doubt.acked });
   }
 
