@@ -69,6 +69,7 @@ class LinkNetwork(sites_harness.SitesTest):
         self.expect_flow(west, east)
         west.kvcli("user", "remove", west.await_link("to", "running")["user"])
         east.await_link("from", "down", "refused")
+        (west.directory / "east.login").unlink()
         east.kvcli("link", "set", "west", *west.link_login(east))
         self.expect_flow(west, east)
 

@@ -31,12 +31,13 @@ deep_system_test = {
               counter, fault_driver, steady_writer, call_costs],
 }
 long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
+prerelease_test = deep_system_test + {'suite': ['released', 'prerelease']}
 foreach priority, subjects : {
   '2': ['package', 'chaos', 'chaos_checked', 'library'],
   '1': ['change_commands', 'chaos_sites', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
         'page_data', 'ring_change', 'security'],
   '0': ['access', 'addresses', 'applications', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption',
-        'backup_increments', 'backup_items', 'link_commands', 'link_network', 'sites_guide', 'idempotency',
+        'backup_increments', 'backup_items', 'link_commands', 'sites_guide', 'idempotency',
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
         'credentials', 'data_commands', 'data_model', 'develop_guides', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
         'http_data_model', 'http_v2', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
@@ -57,6 +58,8 @@ test('system typescript', python, args: files('typescript_test.py'),
 test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
 test('system openapi client', python, args: files('openapi_client_test.py'), kwargs: deep_system_test + {'depends': kvnode})
 test('system failover examples', python, args: files('failover_examples_test.py'), kwargs: deep_system_test)
+test('system link network', python, args: files('link_network_test.py'), kwargs: long_system_test)
+test('system link load', python, args: files('link_load_test.py'), kwargs: prerelease_test)
 test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
 test('system phpredis', python, args: [files('phpredis_test.py'), 'Scalars'], kwargs: deep_system_test)
@@ -68,8 +71,7 @@ test('phpredis raises the refusal of a command that returns an array', python, a
 crossings = [files('crossings_test.py'), '--without', 'upgrade']
 test('system crossings of four nodes', python, args: [crossings, '--nodes', '4'], priority: 2, kwargs: long_system_test)
 test('system crossings', python, args: crossings, priority: 1, kwargs: deep_system_test)
-test('system crossings with a link', python, args: [crossings, '--linked'],
-  kwargs: deep_system_test + {'suite': ['released', 'prerelease']})
+test('system crossings with a link', python, args: [crossings, '--linked'], kwargs: prerelease_test)
 
 # It measures latencies, so it has the machine for itself.
 test('system hostile clients', python, args: files('hostile_clients_test.py'), is_parallel: false,
