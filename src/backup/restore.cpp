@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <atomic>
 #include <mutex>
@@ -52,15 +53,18 @@ RestoreRule rule_of(const RestoreOptions& options, const Metadata& metadata, std
   return rule;
 }
 
-/// Returns the stored name of any selected item that has a value, or nothing.
-Bytes find_item(const Environment& environment, const Chain& chain, const Selection& selection) {
+/// Returns the stored name of any selected item that has a value, or nothing. Passes over the atomic items of the
+/// buckets that have such items by `declared`.
+Bytes find_item(const Environment& environment, const Chain& chain, const Selection& selection,
+                const DefaultsByBucket& declared = {}) {
   Bytes found;
   const auto plain = [&](const SavedKey& saved) {
     if (ring::split_item(saved.key) && saved.state.live()) found = saved.key;
     return found.empty();
   };
   const auto atomic = [&](const api::AtomicItem& saved) {
-    if (!saved.collection.empty()) found = register_name(saved);
+    const Bytes name = register_name(saved);
+    if (!saved.collection.empty() && !has_atomic_items(declared, client_names(name).bucket)) found = name;
     return found.empty();
   };
   BackupReader(chain, environment.observer, selection, {plain, atomic}).read_all([&] {
@@ -112,7 +116,7 @@ Outcome<> check_item_kinds(const Environment& environment, const Chain& chain, c
       if (selects(options.buckets, name) && has_atomic_items(saved, name) != has_atomic_items(present, name))
         differing.buckets->push_back(name);
   if (differing.buckets->empty()) return {};
-  const Bytes found = find_item(environment, chain, differing);
+  const Bytes found = find_item(environment, chain, differing, present);
   if (found.empty()) return {};
   const BytesView bucket = client_names(found).bucket;
   return usage_error(
@@ -168,12 +172,17 @@ class KeyWriter {
     return cluster_error(failed.front().error);
   }
 
-  /// Fails if atomic keys were left out because a linked site is their home. Call it after finish().
-  Outcome<> check_homes() const {
-    if (not_at_home_ == 0) return {};
+  /// Fails if atomic keys or items were left out. Call it after finish().
+  Outcome<> check_complete() const {
+    if (not_at_home_ > 0)
+      return local_error(
+          fmt::format("all but {} of the atomic keys and items were restored. Restore those at their home: {}",
+                      not_at_home_, home_refusal_));
+    if (undeclared_.empty()) return {};
     return local_error(
-        fmt::format("all but {} of the atomic keys and items were restored. Restore those at their home: {}",
-                    not_at_home_, home_refusal_));
+        fmt::format("the atomic items of {} {} are left out, because the saved site had them only from a link: run "
+                    "'kvcli bucket set BUCKET --items atomic', and repeat the restore",
+                    undeclared_.size() == 1 ? "bucket" : "buckets", fmt::join(undeclared_, ", ")));
   }
 
  private:
@@ -224,8 +233,12 @@ class KeyWriter {
   bool add_atomic(api::AtomicItem saved) {
     if (!continues()) return false;
     const ring::KeyKind kind = ring::classify(register_name(saved));
-    if (!can_hold(register_name(saved))) {
-      if (rule_.dry_run) counted([](const api::Result<void>&) {}, kind)(Fate::created);  // it has declared no bucket
+    if (const Bytes name = register_name(saved); !can_hold(name)) {
+      if (const BytesView bucket = client_names(name).bucket;
+          !has_atomic_items(chain_.front().metadata.buckets, bucket))
+        undeclared_.insert(quote_key(bucket));
+      else if (rule_.dry_run)
+        counted([](const api::Result<void>&) {}, kind)(Fate::created);  // it has declared no bucket
       return true;
     }
     writer_.run(saved.key, saved.key.size() + saved.value.size() + saved.receipts.size(), [&](const Completion& done) {
@@ -277,6 +290,7 @@ class KeyWriter {
   std::atomic<bool> receipts_refused_ = false;
   std::uint64_t not_at_home_ = 0;
   std::string home_refusal_;
+  std::set<std::string> undeclared_;  ///< the quoted names of plain buckets of which atomic items are saved
   ClientCluster cluster_{environment_, chain_.front().metadata.partitions};
   /// Nodes know neither the bucket of a chunk, nor the saved settings, which are restored last.
   std::set<std::string, std::less<>> uncompressed_ = uncompressed_buckets(defaults_);
@@ -314,7 +328,7 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   BackupReader reader(chain, environment.observer, options, writer.visitor());
   reader.read_all([&] { return writer.continues(); });
   if (auto written = writer.finish(); !written) return written;
-  if (!reader.damaged()) return writer.check_homes();
+  if (!reader.damaged()) return writer.check_complete();
   return local_error(fmt::format(
       "{} {}restored, but not all: the backup is {}", count_keys_and_items(counts.restored(), counts.items.restored()),
       options.dry_run ? "would be " : "", chain.front().metadata.finished() ? "damaged" : "unfinished"));
