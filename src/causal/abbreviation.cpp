@@ -15,6 +15,8 @@ Dot reference_to_set(ActorId actor, const DotSet& dots) {
 }  // namespace
 
 Seen abbreviate(const Seen& seen, std::size_t gaps_max) {
+  const auto is_brief = [&](const Seen::Entry& entry) { return entry.second.gaps().count <= gaps_max; };
+  if (std::ranges::all_of(seen.actors(), is_brief)) return seen;
   Seen abbreviated;
   for (const auto& [actor, dots] : seen.actors()) {
     if (dots.gaps().count <= gaps_max) {

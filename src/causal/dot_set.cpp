@@ -34,12 +34,13 @@ bool DotSet::add(std::uint64_t n) {
 void DotSet::join(const DotSet& other) {
   base_ = std::max(base_, other.base_);
   gaps_ = {};
-  above_ |= other.above_;
+  if (!other.above_.isEmpty()) above_ |= other.above_;
   fold();
 }
 
 DotSet DotSet::intersection(const DotSet& other) const {
   if (other.base_ < base_) return other.intersection(*this);
+  if (above_.isEmpty()) return *this;
   Bitmap theirs = other.above_;
   if (base_ < other.base_) theirs.addRange(base_ + 1, other.base_ + 1);
   return {base_, above_ & theirs};

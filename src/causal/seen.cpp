@@ -23,7 +23,10 @@ bool Seen::add(Dot dot) {
 }
 
 void Seen::join(const Seen& other) {
-  for (const auto& [actor, dots] : other.actors_) join(actor, dots);
+  if (empty())
+    *this = other;
+  else
+    for (const auto& [actor, dots] : other.actors_) join(actor, dots);
 }
 
 void Seen::join(ActorId actor, const DotSet& dots) {
