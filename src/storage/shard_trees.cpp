@@ -42,9 +42,12 @@ std::uint64_t Shard::count_keys() const {
   const std::uint64_t indexed = engine_->index_usage().rows;
   const std::uint64_t live = indexed == 0 ? values : indexed - std::min(indexed, count_tombstones());
   const BucketIndex* buckets = engine_->buckets().value_or(nullptr);
-  const Bytes records = ring::join_names(ring::reserved_bucket, ring::idempotency_prefix);
-  const auto space = buckets != nullptr ? buckets->find(records) : std::nullopt;
-  return space ? live - std::min(live, buckets->spaces()[*space].totals.keys) : live;
+  if (buckets == nullptr) return live;
+  std::uint64_t records = 0;
+  for (const BytesView prefix : {ring::idempotency_prefix, ring::copy_position_prefix})
+    if (const auto space = buckets->find(ring::join_names(ring::reserved_bucket, prefix)))
+      records += buckets->spaces()[*space].totals.keys;
+  return live - std::min(live, records);
 }
 
 std::uint64_t Shard::count_tombstones() const {
