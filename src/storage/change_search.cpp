@@ -39,6 +39,8 @@ ring::Key keep_lowest(std::vector<const ring::Key*>& keys, std::size_t count) {
 }
 
 causal::Seen seen_to_send(const ChangeSearch::Partition& partition, bool walks) {
+  const auto is_brief = [](const causal::Seen::Entry& entry) { return entry.second.gaps().count <= repeated_gaps_max; };
+  if (std::ranges::all_of(partition.seen.actors(), is_brief)) return partition.seen;
   causal::Seen sent;
   for (const auto& [actor, dots] : partition.seen.actors()) {
     const causal::DotSet* theirs = partition.since.find(actor);
@@ -54,7 +56,7 @@ causal::Seen seen_to_send(const ChangeSearch::Partition& partition, bool walks) 
 causal::Seen imported_dots(const ChangeSearch::Partition& partition) {
   causal::Seen imported;
   for (const auto& [actor, dots] : partition.seen.actors())
-    if (partition.reaped.is_imported(actor)) imported.join(actor, dots);
+    if (partition.reaped.is_imported(actor) && dots.max() > partition.since.base()[actor]) imported.join(actor, dots);
   return imported;
 }
 
@@ -74,7 +76,6 @@ std::uint64_t rows_after(const ChangeSearch::Partition& partition, const ring::K
 }
 
 bool selects(const FindChanged& command, const ring::Key& key) {
-  if (command.registers_only && !ring::is_register(key.kind)) return false;
   return std::binary_search(command.buckets.begin(), command.buckets.end(), key.bucket()) == command.only_listed;
 }
 
@@ -98,7 +99,7 @@ Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const
   std::vector<const ring::Key*> keys;
   bool relays_rows = false;
   const auto note = [&](causal::Dot dot, const ChangeCache::Write& write) {
-    if (!ring::holds_plain_values(write.key.kind) || !remains(write.key, partition.keys)) return;
+    if (!remains(write.key, partition.keys)) return;
     if (write.origin && now_ms_ < write.at_ms + echo_ms &&
         std::ranges::count(command.assumed_sites, write.origin) > 0) {
       page.assumed.add(dot);
@@ -108,7 +109,8 @@ Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const
     resync |= write.deletes && reaped.covers(dot);
     relays_rows |= static_cast<bool>(write.origin);
   };
-  const bool is_cached = cache_.visit(page.partition, partition.seen, partition.since, std::cref(note));
+  const bool is_cached =
+      cache_.visit({page.partition, ChangeCache::Rows::plain}, partition.seen, partition.since, std::cref(note));
   if (!is_cached) resync |= !partition.since.covers(partition.seen, reaped);
   if (resync) {
     page.assumed = {};
@@ -194,7 +196,10 @@ Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const
   const auto note = [&](causal::Dot, const ChangeCache::Write& write) {
     if (remains(write.key, partition.keys) && selects(command, write.key)) keys.push_back(&write.key);
   };
-  if (cache_.visit(partition.keys.partition, partition.seen, partition.since, std::cref(note))) {
+  const auto visit = [&](ChangeCache::Rows kind) {
+    return cache_.visit({partition.keys.partition, kind}, partition.seen, partition.since, std::cref(note));
+  };
+  if (visit(ChangeCache::Rows::registers) && (command.registers_only || visit(ChangeCache::Rows::plain))) {
     found.complete_to = keep_lowest(keys, names_max);
     for (const ring::Key* key : keys) found.keys.push_back(*key);
     return found;

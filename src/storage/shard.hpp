@@ -108,6 +108,7 @@ class Shard {
     RecentChanges recent{};
     std::uint64_t missed_deletes{};  ///< how often it has adopted dots of items whose tombstones may be reaped
     causal::WaitingOffers offers{};
+    causal::Dot last_drop{};  ///< of the last tombstone that mark_drop() has added in this process
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
   };
@@ -203,8 +204,6 @@ class Shard {
   Outcome<Answer> execute(const MergeLinked& linked);
   Outcome<Answer> execute(const DeleteAbsent& remove);
 
-  /// Has the cache record the partition's writes. Fails if the partition may not be read.
-  Result<> follow_changes(PartitionId partition);
   /// Retires the partition's actor if another site has seen more of it than it has issued. Returns whether it did.
   bool retire_actor_behind(PartitionId partition, const causal::Seen& seen_elsewhere);
   /// Joins as many of the rows as it can.
@@ -213,6 +212,8 @@ class Shard {
   void adopt_met_offers(PartitionId partition);
   /// Makes the readers of registers start again if this site has issued one of these dots, which no replica has.
   void note_lost_writes(PartitionId partition, const causal::Seen& unclaimed);
+  /// Adds a tombstone to a row from which a merge has dropped an attempt of a write, so that the links carry the row.
+  void mark_drop(PartitionId partition, causal::Object& filled);
   /// Sets `site_` from an encoded ring.
   void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.

@@ -20,12 +20,6 @@ bool has_news(const ChangedRows& page, causal::Seen since) {
 
 }  // namespace
 
-Result<> Shard::follow_changes(PartitionId partition) {
-  if (auto may = may_be_read(partition); !may) return may;
-  changes_.follow(partition, slot(partition).state.seen(), replaced_.now_ms());
-  return {};
-}
-
 /// A read has no transaction. The next one saves the state, before any further dot leaves the node.
 bool Shard::retire_actor_behind(PartitionId partition, const causal::Seen& seen_elsewhere) {
   causal::PartitionState& state = slot(partition).state;
@@ -36,16 +30,18 @@ bool Shard::retire_actor_behind(PartitionId partition, const causal::Seen& seen_
 }
 
 Shard::Outcome<Answer> Shard::execute(const ReadChanges& read) {
-  ChangeSearch search(*engine_, changes_, replaced_.now_ms());
+  const std::uint64_t now_ms = replaced_.now_ms();
+  ChangeSearch search(*engine_, changes_, now_ms);
   ReadChangesAnswer answer;
   for (const auto& [keys, abbreviated, resync] : read.partitions) {
-    if (auto followed = follow_changes(keys.partition); !followed) {
-      answer.pages.push_back({keys.partition, std::move(followed.error())});
+    if (auto may = may_be_read(keys.partition); !may) {
+      answer.pages.push_back({keys.partition, std::move(may.error())});
       continue;
     }
     const bool actor_retired = retire_actor_behind(keys.partition, abbreviated);
     const bool needs_page = resync || actor_retired || !keys.after.bytes.empty();
     const causal::Seen& seen = slot(keys.partition).state.seen();
+    changes_.follow({keys.partition, ChangeCache::Rows::plain}, seen, now_ms);
     if (!needs_page && abbreviated.covers(seen)) continue;
     if (search.bytes() > read.bytes_max || search.has_walked_enough()) {
       answer.postponed.push_back(keys.partition);
@@ -72,15 +68,18 @@ Shard::Outcome<Answer> Shard::execute(const ListHeld& list) {
 }
 
 Shard::Outcome<Answer> Shard::execute(const FindChanged& find) {
-  ChangeSearch search(*engine_, changes_, replaced_.now_ms());
+  const std::uint64_t now_ms = replaced_.now_ms();
+  ChangeSearch search(*engine_, changes_, now_ms);
   FindChangedAnswer answer;
   for (const auto& [keys, abbreviated, known, names_max] : find.partitions) {
     if (search.has_walked_enough()) break;
-    if (auto followed = follow_changes(keys.partition); !followed) {
-      answer.partitions.emplace_back(std::unexpected(std::move(followed.error())));
+    if (auto may = may_be_read(keys.partition); !may) {
+      answer.partitions.emplace_back(std::unexpected(std::move(may.error())));
       continue;
     }
     const causal::Seen& seen = slot(keys.partition).state.seen();
+    changes_.follow({keys.partition, ChangeCache::Rows::registers}, seen, now_ms);
+    if (!find.registers_only) changes_.follow({keys.partition, ChangeCache::Rows::plain}, seen, now_ms);
     const causal::Seen since = causal::resolve(abbreviated, seen);
     auto found = search.find(find, {keys, seen, reaped_.of(keys.partition), since}, names_max);
     if (is_deferred(found) && !answer.partitions.empty()) break;

@@ -134,6 +134,17 @@ void Shard::adopt_met_offers(PartitionId partition) {
   }
 }
 
+/// Merges also run before the peers have confirmed the partition's actor, so these dots have an actor of their own.
+void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
+  Slot& slot = this->slot(partition);
+  causal::PartitionState issuer(slot.last_drop.actor, slot.last_drop.n, slot.state.seen());
+  slot.last_drop = issuer.issue(filled.context, random_, site_);
+  causal::Sibling tombstone{.dot = slot.last_drop, .tombstone = true};
+  for (const causal::Sibling& sibling : filled.siblings) tombstone.hlc = std::max(tombstone.hlc, sibling.hlc);
+  filled = causal::put(std::move(filled), {}, std::move(tombstone));
+  slot.state.observe(filled);
+}
+
 /// Without a tombstone, the other replicas would take the value for a lost row, and restore it.
 Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
   const PartitionId partition = remove.keys.partition;

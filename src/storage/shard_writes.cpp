@@ -107,6 +107,23 @@ ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, con
   return at_risk;
 }
 
+/// Returns the attempts that a join may drop because of a retry record, and not because a write has replaced them. A
+/// write's only attempt, which is stored with its record, goes in the ordinary way.
+std::vector<causal::Dot> stray_attempts(const causal::Object& stored, const causal::Object& incoming,
+                                        const causal::Seen& seen) {
+  std::vector<causal::Dot> dots;
+  if (causal::count_retry_records(stored) + causal::count_retry_records(incoming) == 0) return dots;
+  for (const causal::Sibling& old : stored.siblings) {
+    const bool is_stray = causal::has_retry_record(stored, old.request)
+                              ? std::ranges::count(stored.siblings, old.request, &causal::Sibling::request) > 1
+                              : causal::has_retry_record(incoming, old.request);
+    if (is_stray && !old.tombstone) dots.push_back(old.dot);
+  }
+  for (const causal::Sibling& one : incoming.siblings)
+    if (!one.tombstone && !stored.context.covers(one.dot) && !seen.base().covers(one.dot)) dots.push_back(one.dot);
+  return dots;
+}
+
 }  // namespace
 
 bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
@@ -310,9 +327,13 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   if (std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone))
     reaped_.raise(partition,
                   deletes_at_risk(key.kind, stored, object, reaped_.of(partition), incoming != Incoming::of_many));
+  const bool crosses = site_ && ring::holds_plain_values(key.kind);
+  const auto strays = crosses ? stray_attempts(stored, object, state.seen()) : std::vector<causal::Dot>();
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
-  const bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
+  bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
+  dropped |= std::ranges::any_of(strays, [&](causal::Dot dot) { return outcome.filled.find(dot) == nullptr; });
+  if (dropped && crosses) mark_drop(partition, outcome.filled);
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
                      .confirms_deadlines = confirms_deadlines};

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "base/request_name.hpp"
 #include "causal/site_actor.hpp"
 #include "contract/linked_shards.hpp"
 #include "storage/records.hpp"
@@ -95,6 +96,29 @@ FOR_EACH_DISK("a retry must mind its own site's write that only another site has
   pull_link(peer, other_site);
   const storage::WriteMemory memory = ask<storage::GetAnswer>(peer, storage::Get{here, named("a"), 1}).write;
   CHECK(std::ranges::count(memory.unreceived, stranded.actor, &storage::UnreceivedActor::actor) == 1);
+}
+
+FOR_EACH_DISK("a stranded attempt that a link has read goes at the sink when the source drops it") {
+  auto [stranded, sink, peer] = LinkedShards();
+  storage::Put attempt = peer.put_command("a", "old");
+  attempt.sibling.request = single_write | 1;
+  for (LinkedStore* replica : {&stranded, &peer}) join_site(*replica, source_site);
+  const auto first = ask<storage::PutAnswer>(stranded, attempt);
+  SUBCASE("by the cache") {}
+  SUBCASE("by a retry record") { attempt.recorded = true; }
+  ask<storage::PutAnswer>(peer, attempt);
+  const causal::Dot last = replace_value(peer, "a", "new").dot;
+  pull_link(sink, peer);
+  build(sink);
+  ask<storage::ReapAnswer>(sink, storage::Reap{.partition = here, .aged = survey(sink).seen});
+  sink.crash();
+  pull_link(sink, stranded);
+  REQUIRE(sink.get("a").find(first.dot) != nullptr);
+
+  deliver(peer, "a", first);
+  pull_link(sink, peer);
+  CHECK(causal::live_dots(peer.get("a")) == std::vector{last});
+  CHECK(causal::live_dots(sink.get("a")) == std::vector{last});
 }
 
 FOR_EACH_DISK("a cluster takes actors of its site once it is linked") {
@@ -230,7 +254,7 @@ FOR_EACH_DISK("the feed names a reaped delete while the cache has it, and otherw
 TEST_CASE("the cache of changes vouches only for what it has not evicted") {
   storage::ChangeCache cache(1000);
   causal::Seen seen;
-  cache.follow(here, seen, 1);
+  cache.follow({here}, seen, 1);
   for (std::uint64_t n = 1; n <= 20; ++n) {
     seen.add({ActorId{1}, n});
     cache.record(here, named("a"), {.siblings = {{.dot = {ActorId{1}, n}}}}, {}, 1);
@@ -238,9 +262,9 @@ TEST_CASE("the cache of changes vouches only for what it has not evicted") {
   causal::Seen since;
   int visits = 0;
   const auto count = [&](causal::Dot, const storage::ChangeCache::Write&) { ++visits; };
-  CHECK_FALSE(cache.visit(here, seen, since, count));
+  CHECK_FALSE(cache.visit({here}, seen, since, count));
   since.join(ActorId{1}, {17, {}});
-  CHECK(cache.visit(here, seen, since, count));
+  CHECK(cache.visit({here}, seen, since, count));
   CHECK(visits == 3);
   cache.record(here, named("a"), {}, {}, 2 * storage::ChangeCache::life_ms);
   CHECK(cache.empty());
