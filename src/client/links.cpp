@@ -55,6 +55,8 @@ Result<LinkComparison> Links::verify(std::string_view name, std::string_view cur
   call->request.add(protocol::site_name, name);
   call->request.add(protocol::link_cursor, cursor);
   call->request.add(protocol::repair_link, repair);
+  // An unreachable source is reported at once. Only a comparison that has begun waits for an outage to pass.
+  if (cursor.empty()) call->effect = protocol::Effect::once;
   return client_.impl_->run<LinkComparison>(std::move(call));
 }
 

@@ -21,11 +21,12 @@ class LinkCommands(sites_harness.SitesTest):
         self.assertIn("the link from 'west' was added", east.kvcli("cluster", "events").stdout)
 
         east.kvcli("link", "suspend", "west")
-        self.assertIn("kvcli link resume west", east.kvcli("status").stdout)
+        self.assertRegex(east.kvcli("status").stdout, "(?s)paused .* unknown .*kvcli link resume west")
         self.assertIn("resume", east.kvcli("link", "wait", code=1).stderr)
         east.kvcli("link", "resume", "west")
         with west.relay.cut():
             self.assertIn("from west", east.kvcli("link", "wait", "--for", "0s", code=6).stderr)
+            self.assertIn("cannot reach the other site", east.kvcli("link", "verify", code=5).stderr)
         east.wait()
 
         east.kvcli("item", "put", "chat", "1", "only here")

@@ -81,6 +81,18 @@ class Page(PageTest, harness.SystemTest):
         self.wait_for_text("#requests", "0.4\nrequests a second", " ms")
         self.assertIn("Requests in the last 10 s: 4, of which 0 failed and 0 were shed.", self.kvcli("status"))
 
+    def test_it_shows_a_link_and_its_outage(self):
+        self.start(1)
+        west = self.node("west").start("ready:")
+        self.kvcli("link", "add", "west", west.settings["listen.client"])
+        self.kvcli("link", "promote", MARKUP)
+        self.wait_for_text("#links", "From west", "running", f"{MARKUP} here; other buckets at west")
+        west.kill()
+        self.wait_for_text("#headline", "The link from west is down.")
+        self.wait_for_text("#links", "unknown")
+        self.wait_for_text("body", west.settings["listen.client"])
+        self.assert_fits_a_phone()
+
     def test_it_links_to_the_largest_collections(self):
         self.start(1)
         for batch in range(8):

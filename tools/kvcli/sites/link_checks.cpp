@@ -81,7 +81,8 @@ ExitCode verify_link(Session& session, api::Client& client, const LinkArguments&
     const auto part = api::Links(client).verify(arguments.name, total.cursor, arguments.repair);
     if (!part) {
       progress.clear();
-      return report_link_error({.code = part.error().code, .message = part.error().message});
+      const std::string advice = total.cursor.empty() ? "" : "; check 'kvcli link list', and verify again";
+      return report_link_error({.code = part.error().code, .message = part.error().message + advice});
     }
     add_compared_part(*part, total);
     progress.show_share(std::nullopt,

@@ -19,6 +19,12 @@ std::string link_lag_text(const api::LinkStatus& link) {
   return link.partitions_behind + link.partitions_unreported > 0 ? "at least " + time : time;
 }
 
+/// A sink that does not hear from its source cannot tell that nothing waits, nor can a source without a confirmation.
+std::string link_backlog_text(const api::LinkStatus& link) {
+  const bool is_informed = link.direction != "from" && link.partitions_behind + link.partitions_unreported == 0;
+  return link.lag_bytes > 0 || link.state == "running" || is_informed ? bytes_in_words(link.lag_bytes) : "unknown";
+}
+
 void print_homes(const std::vector<api::HomeStatus>& homes) {
   Table table({"ATOMIC KEYS OF", "HOME"});
   for (const api::HomeStatus& home : homes) {
@@ -50,7 +56,7 @@ void print_links(const std::vector<api::LinkStatus>& links) {
   for (const api::LinkStatus& link : links) {
     std::string state = link.state;
     std::ranges::replace(state, '_', ' ');
-    table.add({link.name, link.direction, state, link_lag_text(link), bytes_in_words(link.lag_bytes),
+    table.add({link.name, link.direction, state, link_lag_text(link), link_backlog_text(link),
                fmt::format("{}", fmt::join(link.addresses, ","))});
   }
   table.print();

@@ -6,11 +6,12 @@ function linkRow({ name, direction, state, lag_ms, lag_bytes, partitions_behind,
   const way = { from: "From", to: "To", feed: "Feed to" }[direction];
   const trouble = ["down", "suspended", "refused"].includes(state) ? "bad" : "warn";
   const bound = partitions_behind + partitions_unreported > 0 ? "at least " : "";
+  const isInformed = state === "running" || (direction !== "from" && !bound);
   return [
     `${way} ${name}`,
     html("span", { class: `state ${state === "running" ? "good" : trouble}` }, state.replace("_", " ")),
     lag_ms === undefined ? "unknown" : bound + lasting(lag_ms),
-    sized(lag_bytes),
+    lag_bytes > 0 || isInformed ? sized(lag_bytes) : "unknown",
   ];
 }
 
