@@ -211,7 +211,7 @@ void record_listings(Recorder& record) {
   record("feed.read/bare", port::FeedReply{{{ring::Key::make("", "k").value(), true}}, "at"}, as<api::FeedBatch>,
          {"POST /v2/feed"});
   const std::vector<port::KeyState> changes{
-      {ring::Key::make_item("b", "c", "k").value(), false, item.values, "c", item.ttls_ms},
+      {ring::Key::make_item("b", "c", "k").value(), false, {typed_value()}, "c", item.ttls_ms},
       {.key = ring::Key::make_atomic("b", "k").value(), .values = {"v"}, .ttls_ms = {9}, .version = 7},
       {.key = ring::Key::make_atomic("b", "s").value(), .values = {"v"}, .version = 8, .type = ValueType::set}};
   record("feed.read/full", port::FeedReply{changes, "at", true}, as<api::FeedBatch>, {"POST /v2/feed"});

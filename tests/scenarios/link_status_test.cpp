@@ -11,7 +11,7 @@ namespace {
 struct WatchedLink : SitesScene {
   using State = port::LinkStatus::State;
 
-  WatchedLink() : SitesScene(2, impatient()) {
+  explicit WatchedLink(const WorldConfig& config = impatient()) : SitesScene(2, config) {
     demand(link({0, 1}));
     wait_all();
     run_for(5s);
@@ -60,6 +60,31 @@ TEST_CASE_FIXTURE(WatchedLink, "both sites report a cut link, suspend it once, a
   CHECK((is(0, State::running) && is(1, State::running)));
   CHECK(status(0).epoch.value == before.value + 2);
   CHECK(problems() == "");
+}
+
+TEST_CASE("a source that runs short of space suspends a cut link early") {
+  WatchedLink scene(SitesScene::small_site());
+  scene.isolate(1);
+  scene.put(0, 1);
+  scene.remove(0, 1);
+  scene.run_for(2min);
+  CHECK(scene.is(0, WatchedLink::State::behind));
+  scene.world(0).host(2).set_usage({.keys = 1, .data_bytes = 1000, .disk_free_bytes = 100, .tombstones = 5000});
+  scene.run_for(10s);
+  CHECK(scene.is(0, WatchedLink::State::suspended));
+  CHECK(scene.is(1, WatchedLink::State::down));
+}
+
+TEST_CASE_FIXTURE(WatchedLink, "a link is suspended and resumed while each site lacks a node") {
+  isolate(1);
+  run_for(30s);
+  world(0).host(0).kill();
+  world(1).host(0).kill();
+  run_for(45s);
+  CHECK((is(0, State::suspended) && is(1, State::suspended)));
+  mend_all();
+  run_for(30s);
+  CHECK((is(0, State::running) && is(1, State::running)));
 }
 
 TEST_CASE_FIXTURE(WatchedLink, "reclaiming suspends only a link that lags") {
