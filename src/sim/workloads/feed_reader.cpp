@@ -130,13 +130,14 @@ void FeedReader::verify(Duration within) {
   constexpr Duration missing_replica_timeout = 35s;  // only then does a position with its writes expire
   is_verifying_ = true;
   const auto ring = ring_of(world_);
-  if (!ring || !ring->policy().allows(ring::Feature::change_feed)) return;
+  if (!ring || !allows(world_, ring::Feature::change_feed)) return;
   request.limit = 0;
   std::string fault = "no member is ready";
   for (const Instant end = world_.now() + within + missing_replica_timeout; !fault.empty() && world_.now() < end;) {
     const HostIndex host = random_.below(world_.hosts());
     if (world_.host(host).ready() && ring->find(world_.host(host).id()) != nullptr)
       fault = poll(host) ? compare(host) : "the reader does not catch up: " + last_error.value_or(Error{}).message;
+    world_.start_all();  // a node stops if a read finds damage
     world_.run_for(100ms);
   }
   verdict_.coverage.judge(feed_rule);
