@@ -148,6 +148,7 @@ TEST_CASE("feed: tombstones wait until a consumer has passed a position behind t
   scene.restart_all();
   CHECK(scene.check_copy() == 600);
   CHECK(scene.reader.restarts == "");
+  scene.world.run_for(60s);
   CHECK(scene.tombstones() == 600);
   scene.reader.poll(0);
   CHECK(scene.world.run_until([&] { return scene.tombstones() == 0; }, 700s));

@@ -52,6 +52,12 @@ struct HomesScene : SitesScene {
       return answer && std::holds_alternative<wire::SiteChangesReply>(answer->message) ? delay : Duration();
     };
   }
+  /// Keeps the copiers from reading the home for so long.
+  void stall_copies(Duration length) {
+    delay_copies(length);
+    run_for(2s);
+    delay_copies({});
+  }
   void declare_atomic_items(SiteIndex at) {
     for (const std::optional<bool> kind : {std::optional<bool>(), std::optional(true)})
       succeeded(ask(at, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::set_bucket,
@@ -170,10 +176,11 @@ TEST_CASE_FIXTURE(HomesScene, "a delete that was reaped during a suspension reac
 TEST_CASE_FIXTURE(HomesScene, "the age of a saved position counts neither as lag nor as loss") {
   link_all();
   run_for(2min);
-  delay_copies(3s);
+  delay_copies(8s);
   restart(1);
-  for (int n = 0; n < 40; ++n, run_for(250ms))
-    for (const port::LinkStatus& link : succeeded(request<port::StatusReply>(1, port::StatusRequest{})).links)
+  for (int n = 0; n < 40; ++n, run_for(500ms))
+    for (const port::LinkStatus& link :
+         succeeded(request<port::StatusReply>(1, port::StatusRequest{.ask_members = true})).links)
       REQUIRE(link.lag_ms.value_or(0) < 30'000);
   kill(0);
   run_for(20s);
@@ -186,11 +193,11 @@ TEST_CASE_FIXTURE(HomesScene, "tombstones wait for copies that are behind the re
   for (const char* name : {"kept", "deleted"}) write(0, key(name));
   link_all();
   const std::uint64_t compared = noticed(1, port::NoticeKind::copies_compared);
-  delay_copies(1h);
+  stall_copies(3min);
   erase(0, key("deleted"));
-  run_for(5min);
+  for (int round = 0; round < 8; ++round, run_for(20s))
+    for (HostIndex host = 0; host < 3; ++host) world(0).ask(host, port::RepairNowRequest{});
   restart(0);
-  delay_copies({});
   wait_all();
   CHECK_FALSE(read(1, key("deleted")).found());
   CHECK(noticed(1, port::NoticeKind::copies_compared) == compared);
@@ -209,10 +216,9 @@ TEST_CASE_FIXTURE(HomesScene, "copies and feeds follow a home that was rolled ba
   FeedReader reader{world(0), 1, verdict};
   REQUIRE(reader.poll(0));
 
-  delay_copies(1h);
+  stall_copies(40s);
   roll_back(before);
   run_for(30s);
-  delay_copies({});
   wait_all();
   for (const char* name : {"changed", "deleted"}) CHECK(read(1, key(name)).value == "before");
   CHECK_FALSE(read(1, key("created")).found());
@@ -270,7 +276,7 @@ TEST_CASE("a first copy loads few partitions at a time") {
   config.node.partitions = 64;
   HomesScene scene(2, config);
   scene.wan().round_trip = 160ms;
-  for (int n = 0; n < 1000; ++n) scene.write(0, scene.key(std::to_string(n)), Bytes(4000, 'x'));
+  for (int n = 0; n < 600; ++n) scene.write(0, scene.key(std::to_string(n)), Bytes(20'000, 'x'));
   scene.wan().delay_of_answer = [&](BytesView payload) {
     const auto answer = wire::decode_site_message(payload).value();
     if (const auto* reply = std::get_if<wire::SiteChangesReply>(&answer.message)) {

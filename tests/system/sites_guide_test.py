@@ -69,6 +69,8 @@ class SitesGuide(sites_harness.SitesTest):
         self.east.link_from(self.west)
         self.east.wait()
 
+        harness.wait_until(lambda: re.search(r"KEYS .*\n\S+ +2 ", self.east.kvcli("status").stdout),
+                           "the status counts the two copies, and no saved position")
         redis, queue = self.redis(self.east), east.bucket("jobs").collection("queue")
         self.assertEqual(redis("HGET", "hash", "field"), b"$ value")
         self.assertEqual(dict(queue.query()), {b"1": b"job"})
@@ -77,9 +79,10 @@ class SitesGuide(sites_harness.SitesTest):
         self.assertRaisesRegex(starling.Refused, "NOT_HOME", east.lock("lock").acquire)
         self.assertIn("NOT_HOME", self.east.kvcli("atomic", "put", "k", "v", code=None).stderr)
         url = f"http://{self.east.members[0].settings['listen.http']}/v2/atomic/k"
-        with self.assertRaisesRegex(urllib.error.HTTPError, "409"):
-            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-                urllib.request.Request(url, b"v", method="PUT"))
+        for headers in {}, {"Idempotency-Key": "repeated"}, {"Idempotency-Key": "repeated"}:
+            with self.assertRaisesRegex(urllib.error.HTTPError, "409"):
+                urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+                    urllib.request.Request(url, b"v", headers, method="PUT"))
 
         self.run_block(*blocks("Atomic keys have a home"))
         self.assertEqual(redis("DEL", "hash"), b":1")
