@@ -204,11 +204,11 @@ class Links(story.Story):
         self.install()
         port, login = next(harness.PORTS), self.root / "link.login"
         outside = Site(self.root / "outside", size=1, secured=False, listen__insecure="true", **harness.UNHURRIED,
-                       cluster__partitions=self.ring()["partitions"])
+                       cluster__partitions=json.loads(self.kvcli("-f", "json", "status"))["partitions"])
         self.addCleanup(outside.close)
         node, = outside.members
         node.stop()
-        node.client = str(network.PRIVATE[1]), port
+        node.client = str(self.namespace.subnet[1]), port
         node.settings["listen.client"] = outside_address = "%s:%d" % node.client
         node.start("ready:")
         login.write_text(self.kvcli("user", "add", "outside", "--role", "link", "-o", "-"))
@@ -221,6 +221,10 @@ class Links(story.Story):
         outside.wait()
         self.assertEqual(self.kvcli("get", "from outside").strip(), "b")
         self.assertEqual(outside.call("kv.get", "from the chart", {})[b"values"], [b"a"])
+
+        node.kill()  # the other site's outage must not keep a pod from becoming ready
+        self.namespace.held.clear()
+        self.expect_members(3)
 
 
 class Mistakes(story.Story):

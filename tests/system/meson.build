@@ -37,7 +37,7 @@ foreach priority, subjects : {
   '1': ['change_commands', 'chaos_sites', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
         'page_data', 'ring_change', 'security'],
   '0': ['access', 'addresses', 'applications', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption',
-        'backup_increments', 'backup_items', 'link_commands', 'sites_guide', 'idempotency',
+        'backup_increments', 'backup_items', 'link_backup', 'link_commands', 'sites_guide', 'idempotency',
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
         'credentials', 'data_commands', 'data_model', 'develop_guides', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
         'http_data_model', 'http_v2', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',

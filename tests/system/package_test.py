@@ -18,6 +18,23 @@ NEWER = "/files/newer.deb"
 PYTHON = "/files/python3-starling.deb"
 CHAOS = "/files/starling-chaos.deb"
 QUICKLY = {"DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"}  # how packages are compressed
+# Starts the services $0-1 to $0-3 at $1.1 to $1.3, as a secured cluster.
+SITE = """
+kvcli security init /etc/starling/$0.key
+chown starling /etc/starling/$0.key
+for n in 1 2 3; do
+  echo "$1.$n $0-$n" >>/etc/hosts
+  cat >/etc/starling/$0-$n.toml <<END
+node = {name = "$0-$n", machine = "$0-$n"}
+listen = {client = "$1.$n:4701", peer = "$1.$n:4702", http = ""}
+cluster = {init = false, partitions = 16}
+quorum = {timeout = "10s"}
+security = {cluster_key = "/etc/starling/$0.key"}
+END
+done
+systemctl start $(seq -f kvnode@$0-%g 3)
+kvcli -n $0-1 -t 60s --cluster-key /etc/starling/$0.key cluster init $(seq -f $1.%g:4702 3)
+"""
 
 
 def make_packages(files):
@@ -138,6 +155,27 @@ class Package(unittest.TestCase):
         self.assertIn("of 3 nodes are ready", self.does("systemctl", "show", "--property=StatusText", "kvnode"))
         self.does("systemctl", "stop", "kvnode")
         self.assertEqual(self.does("systemctl", "show", "--property=Result", "kvnode"), "Result=success\n")
+
+    def test_links_outlive_any_one_service(self):
+        def at(site, *words):
+            return self.does("kvcli", "-n", f"{site}-1,{site}-2,{site}-3", "-t", "60s",
+                             "--cluster-key", f"/etc/starling/{site}.key", *words)
+
+        self.does("sh", "-ec", SITE, "west", "127.0.2")
+        self.does("sh", "-ec", SITE, "east", "127.0.3")
+        links = (("west", "east"), ("east", "west"))
+        for source, sink in links:
+            at(source, "user", "add", sink, "--role", "link", "-o", f"/root/{sink}.login")
+            at(sink, "link", "add", source, f"{source}-1", "--link-login", f"/root/{sink}.login")
+        for number in "123":
+            lost = [f"kvnode@west-{number}", f"kvnode@east-{number}"]
+            self.does("sh", "-ec", 'systemctl kill --signal=KILL "$@"; systemctl stop "$@"', "sh", *lost)
+            for source, _ in links:
+                at(source, "put", source + number, "crossed")
+            at("east", "link", "wait")
+            for source, sink in links:
+                self.assertEqual(at(sink, "get", source + number), "crossed\n")
+            self.does("systemctl", "start", *lost)
 
     def test_a_start_that_takes_longer_than_systemd_waits_is_no_failure(self):
         self.does("systemctl", "stop", "kvnode")
