@@ -1,89 +1,105 @@
 #include "port/notice.hpp"
 
+#include <array>
+#include <utility>
+
 #include "base/ensure.hpp"
 
 namespace starling::port {
+namespace {
+
+constexpr auto notice_names = std::to_array<std::pair<NoticeKind, std::string_view>>({
+    {NoticeKind::member_joined, "member_joined"},
+    {NoticeKind::member_alive, "member_alive"},
+    {NoticeKind::member_suspected, "member_suspected"},
+    {NoticeKind::member_died, "member_died"},
+    {NoticeKind::member_left, "member_left"},
+    {NoticeKind::member_moved, "member_moved"},
+    {NoticeKind::refuted_suspicion, "refuted_suspicion"},
+    {NoticeKind::health_changed, "health_changed"},
+    {NoticeKind::wrong_cluster_seen, "wrong_cluster_seen"},
+    {NoticeKind::identity_copied, "identity_copied"},
+    {NoticeKind::datagram_malformed, "datagram_malformed"},
+    {NoticeKind::probe_failed, "probe_failed"},
+    {NoticeKind::stalled, "stalled"},
+    {NoticeKind::connection_lost, "connection_lost"},
+    {NoticeKind::cluster_founded, "cluster_founded"},
+    {NoticeKind::founding_refused, "founding_refused"},
+    {NoticeKind::ring_adopted, "ring_adopted"},
+    {NoticeKind::lineage_refused, "lineage_refused"},
+    {NoticeKind::rings_conflict, "rings_conflict"},
+    {NoticeKind::incarnation_renewed, "incarnation_renewed"},
+    {NoticeKind::not_founded, "not_founded"},
+    {NoticeKind::join_refused, "join_refused"},
+    {NoticeKind::setting_overridden, "setting_overridden"},
+    {NoticeKind::read_hedged, "read_hedged"},
+    {NoticeKind::read_mismatched, "read_mismatched"},
+    {NoticeKind::read_repaired, "read_repaired"},
+    {NoticeKind::write_in_doubt, "write_in_doubt"},
+    {NoticeKind::hint_kept, "hint_kept"},
+    {NoticeKind::hint_refused, "hint_refused"},
+    {NoticeKind::hint_damaged, "hint_damaged"},
+    {NoticeKind::request_overloaded, "request_overloaded"},
+    {NoticeKind::request_timed_out, "request_timed_out"},
+    {NoticeKind::request_forwarded, "request_forwarded"},
+    {NoticeKind::atomic_proposed, "atomic_proposed"},
+    {NoticeKind::atomic_outbid, "atomic_outbid"},
+    {NoticeKind::atomic_swept, "atomic_swept"},
+    {NoticeKind::write_hedged, "write_hedged"},
+    {NoticeKind::shed_for_disk, "shed_for_disk"},
+    {NoticeKind::shed_for_cpu, "shed_for_cpu"},
+    {NoticeKind::shed_for_link, "shed_for_link"},
+    {NoticeKind::shed_for_key, "shed_for_key"},
+    {NoticeKind::shed_for_replica, "shed_for_replica"},
+    {NoticeKind::read_left_zone, "read_left_zone"},
+    {NoticeKind::actor_doubted, "actor_doubted"},
+    {NoticeKind::message_malformed, "message_malformed"},
+    {NoticeKind::work_expired, "work_expired"},
+    {NoticeKind::repair_looked, "repair_looked"},
+    {NoticeKind::row_pulled, "row_pulled"},
+    {NoticeKind::key_exchanged, "key_exchanged"},
+    {NoticeKind::tree_built, "tree_built"},
+    {NoticeKind::tree_wrong, "tree_wrong"},
+    {NoticeKind::row_lost, "row_lost"},
+    {NoticeKind::row_restored, "row_restored"},
+    {NoticeKind::tombstone_reaped, "tombstone_reaped"},
+    {NoticeKind::key_expired, "key_expired"},
+    {NoticeKind::link_failed, "link_failed"},
+    {NoticeKind::link_restored, "link_restored"},
+    {NoticeKind::link_suspended, "link_suspended"},
+    {NoticeKind::link_resumed, "link_resumed"},
+    {NoticeKind::link_resynced, "link_resynced"},
+    {NoticeKind::link_rows, "link_rows"},
+    {NoticeKind::link_bytes, "link_bytes"},
+    {NoticeKind::link_chunks_copied, "link_chunks_copied"},
+    {NoticeKind::atomic_copied, "atomic_copied"},
+    {NoticeKind::copies_compared, "copies_compared"},
+    {NoticeKind::node_ready, "node_ready"},
+    {NoticeKind::recovering, "recovering"},
+    {NoticeKind::recovered, "recovered"},
+    {NoticeKind::member_excluded, "member_excluded"},
+    {NoticeKind::resynced, "resynced"},
+    {NoticeKind::storage_poisoned, "storage_poisoned"},
+    {NoticeKind::disk_full, "disk_full"},
+    {NoticeKind::disk_has_room, "disk_has_room"},
+    {NoticeKind::leaving, "leaving"},
+    {NoticeKind::quorum_lost, "quorum_lost"},
+    {NoticeKind::quorum_restored, "quorum_restored"},
+});
+
+constexpr bool are_notices_in_order() {
+  for (std::size_t i = 0; i < notice_names.size(); ++i)
+    if (static_cast<std::size_t>(notice_names[i].first) != i) return false;
+  return true;
+}
+static_assert(are_notices_in_order(), "each NoticeKind has a name, in the order of the enumeration");
+
+}  // namespace
 
 std::string_view name_of(NoticeKind kind) {
-  switch (kind) {
-    case NoticeKind::member_joined: return "member_joined";
-    case NoticeKind::member_alive: return "member_alive";
-    case NoticeKind::member_suspected: return "member_suspected";
-    case NoticeKind::member_died: return "member_died";
-    case NoticeKind::member_left: return "member_left";
-    case NoticeKind::member_moved: return "member_moved";
-    case NoticeKind::refuted_suspicion: return "refuted_suspicion";
-    case NoticeKind::health_changed: return "health_changed";
-    case NoticeKind::wrong_cluster_seen: return "wrong_cluster_seen";
-    case NoticeKind::identity_copied: return "identity_copied";
-    case NoticeKind::datagram_malformed: return "datagram_malformed";
-    case NoticeKind::probe_failed: return "probe_failed";
-    case NoticeKind::stalled: return "stalled";
-    case NoticeKind::connection_lost: return "connection_lost";
-    case NoticeKind::cluster_founded: return "cluster_founded";
-    case NoticeKind::founding_refused: return "founding_refused";
-    case NoticeKind::ring_adopted: return "ring_adopted";
-    case NoticeKind::lineage_refused: return "lineage_refused";
-    case NoticeKind::rings_conflict: return "rings_conflict";
-    case NoticeKind::incarnation_renewed: return "incarnation_renewed";
-    case NoticeKind::not_founded: return "not_founded";
-    case NoticeKind::join_refused: return "join_refused";
-    case NoticeKind::setting_overridden: return "setting_overridden";
-    case NoticeKind::read_hedged: return "read_hedged";
-    case NoticeKind::read_mismatched: return "read_mismatched";
-    case NoticeKind::read_repaired: return "read_repaired";
-    case NoticeKind::write_in_doubt: return "write_in_doubt";
-    case NoticeKind::hint_kept: return "hint_kept";
-    case NoticeKind::hint_refused: return "hint_refused";
-    case NoticeKind::hint_damaged: return "hint_damaged";
-    case NoticeKind::request_overloaded: return "request_overloaded";
-    case NoticeKind::request_timed_out: return "request_timed_out";
-    case NoticeKind::request_forwarded: return "request_forwarded";
-    case NoticeKind::atomic_proposed: return "atomic_proposed";
-    case NoticeKind::atomic_outbid: return "atomic_outbid";
-    case NoticeKind::atomic_swept: return "atomic_swept";
-    case NoticeKind::write_hedged: return "write_hedged";
-    case NoticeKind::shed_for_disk: return "shed_for_disk";
-    case NoticeKind::shed_for_cpu: return "shed_for_cpu";
-    case NoticeKind::shed_for_link: return "shed_for_link";
-    case NoticeKind::shed_for_key: return "shed_for_key";
-    case NoticeKind::shed_for_replica: return "shed_for_replica";
-    case NoticeKind::read_left_zone: return "read_left_zone";
-    case NoticeKind::actor_doubted: return "actor_doubted";
-    case NoticeKind::message_malformed: return "message_malformed";
-    case NoticeKind::work_expired: return "work_expired";
-    case NoticeKind::repair_looked: return "repair_looked";
-    case NoticeKind::row_pulled: return "row_pulled";
-    case NoticeKind::key_exchanged: return "key_exchanged";
-    case NoticeKind::tree_built: return "tree_built";
-    case NoticeKind::tree_wrong: return "tree_wrong";
-    case NoticeKind::row_lost: return "row_lost";
-    case NoticeKind::row_restored: return "row_restored";
-    case NoticeKind::tombstone_reaped: return "tombstone_reaped";
-    case NoticeKind::key_expired: return "key_expired";
-    case NoticeKind::link_failed: return "link_failed";
-    case NoticeKind::link_restored: return "link_restored";
-    case NoticeKind::link_suspended: return "link_suspended";
-    case NoticeKind::link_resumed: return "link_resumed";
-    case NoticeKind::link_resynced: return "link_resynced";
-    case NoticeKind::link_rows: return "link_rows";
-    case NoticeKind::link_bytes: return "link_bytes";
-    case NoticeKind::link_chunks_copied: return "link_chunks_copied";
-    case NoticeKind::atomic_copied: return "atomic_copied";
-    case NoticeKind::copies_compared: return "copies_compared";
-    case NoticeKind::node_ready: return "node_ready";
-    case NoticeKind::recovering: return "recovering";
-    case NoticeKind::recovered: return "recovered";
-    case NoticeKind::member_excluded: return "member_excluded";
-    case NoticeKind::resynced: return "resynced";
-    case NoticeKind::storage_poisoned: return "storage_poisoned";
-    case NoticeKind::disk_full: return "disk_full";
-    case NoticeKind::disk_has_room: return "disk_has_room";
-    case NoticeKind::leaving: return "leaving";
-    case NoticeKind::quorum_lost: return "quorum_lost";
-    case NoticeKind::quorum_restored: return "quorum_restored";
-  }
-  ensure_failed("a NoticeKind outside its enumeration", std::source_location::current());
+  const auto index = static_cast<std::size_t>(kind);
+  ensure(index < notice_names.size(), "a NoticeKind outside its enumeration");
+  return notice_names[index].second;
 }
 
 }  // namespace starling::port
