@@ -31,8 +31,7 @@ struct Applier::PageQuorum {
     if (ring.owns(self, partition)) lists.push_back({self});
     // This site's own dots can come back only if another site pulls them.
     if (std::ranges::none_of(ring.policy().sites.consumers, &ring::Consumer::is_site)) return;
-    for (const NodeId owner : ring.owners(partition))
-      if (!ring.is_excluded(owner)) claimants.insert(owner);
+    for (const NodeId owner : ring.owners(partition)) claimants.insert(owner);
   }
 
   void on_stored(NodeId replica, const causal::Seen& lacks) {

@@ -50,7 +50,8 @@ bool Feed::is_puller(PartitionId partition) const {
     const wire::Reach* report = reaches_.report_of(node, view.now);
     const bool is_recovering = report != nullptr && std::ranges::binary_search(report->recovering, partition);
     if (!view.peers.reachable(node) || view.ring.is_fenced(node) || is_recovering) continue;
-    if (report == nullptr || report->limitation.empty()) return node == runner_.self();
+    const bool is_limited = view.has_slow_disk(node) || (report != nullptr && !report->limitation.empty());
+    if (!is_limited) return node == runner_.self();
     if (!first_limited) first_limited = node;
   }
   return first_limited == runner_.self();

@@ -28,7 +28,7 @@ class Feed {
   const port::SiteProgress& progress() const { return progress_; }
 
   /// Returns whether this node is the first of the partition's replicas that is reachable and complete. One that is
-  /// starting, stopping or out of space comes last. Two nodes may both think so while their views differ.
+  /// starting, stopping, full or slow comes last. Two nodes may both think so while their views differ.
   bool is_puller(PartitionId partition) const;
 
   /// Surveys the replicas. A partition is left out if no majority of them has answered.

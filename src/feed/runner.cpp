@@ -124,18 +124,19 @@ void Runner::answer_soon(OnMessage then, Result<wire::SiteMessage> reply) {
 }
 
 void Runner::start_ask(NodeId node, wire::SiteMessage request, OnMessage then, Duration wait) {
-  if (node == self_)
-    return ready_.push_back([this, request = std::move(request), then = std::move(then)]() mutable {
-      handlers_.handle(self_, std::move(request), std::bind_front(&Runner::answer_soon, this, std::move(then)));
-    });
-  if (!view().peers.reachable(node))
-    return answer_soon(std::move(then), fail(ErrorCode::unavailable, "a replica is unreachable"));
-  auto payload = encode_for_member(request);
-  if (!payload) return answer_soon(std::move(then), std::unexpected(std::move(payload.error())));
-
   const wire::RequestId id{++last_request_};
   Question& question = questions_[id] = {node, {}, std::move(then)};
   question.timeout.start(now() + wait, member_timeout);
+  const auto answer = [this, id](Result<wire::SiteMessage> reply) {
+    if (auto open = questions_.extract(id)) answer_soon(std::move(open.mapped().then), std::move(reply));
+  };
+  if (node == self_)
+    return ready_.push_back([this, request = std::move(request), answer]() mutable {
+      handlers_.handle(self_, std::move(request), answer);
+    });
+  if (!view().peers.reachable(node)) return answer(fail(ErrorCode::unavailable, "a replica is unreachable"));
+  auto payload = encode_for_member(request);
+  if (!payload) return answer(std::unexpected(std::move(payload.error())));
   out().send(node, wire::FeedRequest{id, ring().epoch(), *std::move(payload), carries_rows(request)});
 }
 
@@ -172,8 +173,12 @@ void Runner::on_peer_lost(NodeId peer) {
 }
 
 void Runner::poll() {
-  fail_questions([&](Question& one) { return one.timeout.has_elapsed(one.node, view(), out()); },
-                 "a replica has not answered in time");
+  const auto is_overdue = [this](Question& one) {
+    // This node loses no message, so it is given up only if the others would be faster.
+    if (one.node == self_) return view().has_slow_disk(self_) && now() >= one.timeout.due();
+    return one.timeout.has_elapsed(one.node, view(), out());
+  };
+  fail_questions(is_overdue, "a replica has not answered in time");
 }
 
 // --- Other sites ---

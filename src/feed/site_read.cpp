@@ -18,6 +18,8 @@ namespace {
 
 constexpr std::uint32_t site_reply_bytes_max = 8 * 1024 * 1024;
 constexpr std::size_t known_actors_max = 64;
+/// Follows a round that a write has begun in vain, as each of the sink's own writes does.
+constexpr Duration vain_round_pause = 100ms;
 
 /// Returns the relayed dots that may be the sink's own. Only for these must it wait until all its replicas have
 /// answered.
@@ -64,6 +66,11 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     bool postponed{};
 
     void fail(Error error) { page = {read.partition, std::move(error)}; }
+    /// Returns whether the sink should hear at once. The dots of its own replaced writes can wait.
+    bool is_urgent() const {
+      if (!page) return postponed;
+      return page->assumed.empty() || !page->rows.empty() || !page->complete_to.empty() || !read.after.empty();
+    }
   };
 
   /// Returns the best of the replicas that have not been asked yet, if any is left.
@@ -71,13 +78,14 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     const port::View& view = runner_.view();
     const auto replicas = view.ring.preference_list(partition.read.partition);
     ring::PreferenceList order(replicas.begin(), replicas.end());
-    std::ranges::stable_sort(order, {}, [&](NodeId node) {
-      return std::tuple(node != runner_.self(), view.peers.suspected(node), view.is_behind(node));
-    });
-    for (std::size_t i = 0; i < order.size(); ++i) {
-      const NodeId node = order[(partition.read.skip + i) % order.size()];
+    std::ranges::stable_sort(order, {},
+                             [&](NodeId node) { return std::tuple(node != runner_.self(), view.is_behind(node)); });
+    std::ranges::rotate(order, order.begin() + partition.read.skip % std::ssize(order));
+    // One replica that hangs delays all partitions of the read.
+    std::ranges::stable_sort(order, {},
+                             [&](NodeId node) { return view.peers.suspected(node) || view.has_slow_disk(node); });
+    for (const NodeId node : order)
       if (view.peers.reachable(node) && partition.asked.insert(node).second) return node;
-    }
     return std::nullopt;
   }
 
@@ -97,13 +105,14 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
       if (const auto replica = take_reader(partition)) {
         partition.page.reset();
         shares[*replica].push_back(id);
-      } else if (!partition.page) {
+      } else if (!partition.page || !partition.page->error) {
         partition.fail({ErrorCode::unavailable, fmt::format("no replica of partition {} is reachable", id.value)});
       }
     }
     for (const auto& [replica, share] : shares) {
       wire::ReplicaRead request{.assumed_sites = assumed_sites_,
                                 .bytes_max = static_cast<std::uint32_t>(bytes_max_ / shares.size())};
+      request.partitions.reserve(share.size());
       for (const PartitionId id : share) request.partitions.push_back(partitions_.at(id).read);
       ++unanswered_;
       runner_.ask(replica, std::move(request),
@@ -159,8 +168,14 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
 
   void end_round_if_answered() {
     if (unanswered_ > 0) return;
-    wire::SiteReadReply reply = take_reply();
-    if (!reply.pages.empty() || !reply.postponed.empty() || runner_.now() >= deadline_) return then_(std::move(reply));
+    const bool is_urgent = std::ranges::any_of(partitions_, [](const auto& entry) { return entry.second.is_urgent(); });
+    if (is_urgent || runner_.now() >= deadline_) return then_(take_reply());
+    if (!std::exchange(has_slept_, true)) return sleep();
+    runner_.after(std::min(vain_round_pause, deadline_ - runner_.now()),
+                  std::bind_front(&PendingRead::sleep, shared_from_this()));
+  }
+
+  void sleep() {
     writes_.await(std::exchange(stamps_, {}), deadline_ - runner_.now(), /*registers_only=*/false,
                   std::bind_front(&PendingRead::begin_round, shared_from_this()));
   }
@@ -196,6 +211,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
   std::map<PartitionId, Partition> partitions_;
   std::map<NodeId, std::uint64_t> stamps_;  ///< from before this round's reads
   std::size_t unanswered_{};
+  bool has_slept_{};
 };
 
 }  // namespace

@@ -67,7 +67,14 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
   if (!decoded) return answer(client, std::unexpected(decoded.error()));
   const auto caller = identify_caller(runner_.ring(), *decoded, request.requester);
   if (!caller) return answer(client, std::unexpected(caller.error()));
-  handlers_.handle(*caller, std::move(decoded->message), std::bind_front(&SiteServer::answer, this, client));
+  // A poll that was waiting when its link was paused or removed must not carry later writes.
+  const auto on_handled = [this, client, site = caller->site,
+                           is_open_to_all = is_introduction(decoded->message)](const Result<wire::SiteMessage>& reply) {
+    const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(site);
+    if (is_open_to_all || (consumer != nullptr && !consumer->paused)) return answer(client, reply);
+    answer(client, fail(ErrorCode::unavailable, "the other site has just paused or removed the link"));
+  };
+  handlers_.handle(*caller, std::move(decoded->message), on_handled);
 }
 
 void SiteServer::on_stop() {

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/byte_stream.hpp"
 #include "format/large/chunks.hpp"
 #include "format/large/content.hpp"
 #include "sites_scene.hpp"
@@ -23,8 +24,9 @@ struct PullScene : SitesScene {
   static ring::Key named(std::size_t number) { return ring::Key::make("b", "key " + std::to_string(number)).value(); }
 
   Bytes noise(std::size_t size) {
-    Bytes bytes(size, '\0');
-    for (char& byte : bytes) byte = static_cast<char>(random.nonzero());
+    Bytes bytes(size + 8, '\0');
+    for (std::size_t i = 0; i < size; i += 8) store_fixed64(&bytes[i], random.nonzero());
+    bytes.resize(size);
     return bytes;
   }
 
@@ -43,13 +45,13 @@ struct PullScene : SitesScene {
     }
     REQUIRE(run_until([&] { return done == count; }, 10s));
   }
-  /// Overwrites or deletes one of the first keys at a random site every 10 ms, until the scene ends.
-  void keep_changing(std::size_t keys) {
+  /// Overwrites or deletes one of the first keys at a random site in each period, until the scene ends.
+  void keep_changing(std::size_t keys, Duration period) {
     port::PutRequest put{.key = named(random.below(keys)), .tombstone = random.chance(1, 2)};
     put.replace = !put.tombstone;
     if (put.replace) put.value = noise(8);
     ask(random.below(sites()), put, [](const auto&) {});
-    agenda().after(10ms, [this, keys] { keep_changing(keys); });
+    agenda().after(period, [=, this] { keep_changing(keys, period); });
   }
   /// Writes the chunks and the manifest of a large value.
   format::large::Manifest write_large(SiteIndex at, const ring::Key& key, std::uint64_t chunks) {
@@ -84,6 +86,11 @@ struct PullScene : SitesScene {
     return all;
   }
 
+  /// Returns a replica's `seen` of the first partition.
+  causal::Seen seen(SiteIndex at, HostIndex host) {
+    const storage::Answer survey = world(at).host(host).disk().look(storage::Survey{{PartitionId{0}}}).value();
+    return std::get<storage::SurveyAnswer>(survey).partitions.at(0).seen;
+  }
   std::uint64_t rows_pulled(SiteIndex at) { return noticed(at, port::NoticeKind::link_rows); }
   std::uint64_t bytes_both_ways() { return wan().bytes_sent({0, 1}) + wan().bytes_sent({1, 0}); }
 

@@ -52,11 +52,12 @@ TEST_CASE("catching up fills the link") {
     std::uint32_t partitions;
     std::uint64_t rate;  ///< in bytes per second
     std::size_t value_bytes;
+    std::size_t hosts = 1;
   };
-  for (const Case one : {Case{64, 125'000, 1024}, Case{64, 6'000'000, 16'384}, Case{1, 1'000'000, 4096}}) {
+  for (const Case one : {Case{64, 125'000, 1024, 3}, Case{64, 6'000'000, 16'384}, Case{1, 1'000'000, 4096}}) {
     CAPTURE(one.rate);
     const std::size_t rows = 10 * one.rate / one.value_bytes;
-    PullScene scene(one.partitions);
+    PullScene scene(one.partitions, 2, one.hosts);
     scene.fill(0, rows, one.value_bytes);
     scene.wan().ways().limit(0, 1, one.rate);
     scene.wan().ways().limit(1, 0, one.rate);
@@ -94,12 +95,53 @@ TEST_CASE("the links of a chain keep up with hot keys while a node of each site 
   for (const auto& [sites, hosts] : {std::pair(2, 5), std::pair(3, 3)}) {
     CAPTURE(sites);
     PullScene scene(8, sites, hosts);
-    scene.keep_changing(20);
+    scene.keep_changing(20, 25ms);
     for (SiteIndex at = 1; at < scene.sites(); ++at) REQUIRE((scene.link({at - 1, at}) && scene.link({at, at - 1})));
     scene.wait_all();
     for (SiteIndex at = 0; at < scene.sites(); ++at) scene.world(at).host(at).kill();
     scene.run_for(5s);
     for (const Route route : scene.linkage().links) CHECK(scene.wait(route, 1s));
+  }
+}
+
+TEST_CASE("a link goes on while the only replica that could claim a relayed dot is down") {
+  PullScene scene(1, 3);
+  scene.write(0, scene.named(0), "replaced");
+  scene.write(0, scene.named(0), "kept");
+  std::uint64_t later_resyncs = 0;
+  SUBCASE("in a plain pass") {}
+  SUBCASE("in a resync, which is repeated with that replica") {
+    const Bytes context = scene.request<port::GetReply>(0, port::GetRequest{scene.named(0)}).value().context;
+    REQUIRE(scene.ask(0, port::PutRequest{.key = scene.named(0), .tombstone = true, .context = context}));
+    for (HostIndex turn = 0; turn < 9; ++turn) {
+      scene.world(0).ask(turn % 3, port::RepairNowRequest{});
+      scene.run_for(4s);
+    }
+    later_resyncs = 1;
+  }
+  REQUIRE((scene.link({1, 2}) && scene.link({2, 1})));
+  scene.world(2).host(0).kill();
+  REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+  REQUIRE(scene.wait({1, 2}, 15s));
+  for (const char* value : {"one", "two", "three"}) scene.write(1, scene.named(1), value);
+  CHECK(scene.wait({1, 2}, 1s));
+
+  const std::uint64_t resyncs = scene.noticed(2, port::NoticeKind::link_resynced);
+  scene.world(2).start_all();
+  scene.run_for(20s);
+  CHECK(scene.noticed(2, port::NoticeKind::link_resynced) >= resyncs + later_resyncs);
+  for (HostIndex host = 0; host < 3; ++host) CHECK(scene.seen(2, host).covers(scene.seen(0, 0)));
+}
+
+TEST_CASE("a link goes around a disk that hangs") {
+  for (const SiteIndex at : {0, 1}) {
+    CAPTURE(at);
+    PullScene scene(4);
+    scene.link_all();
+    scene.keep_changing(20, 100ms);
+    scene.world(at).host(0).disk().stall(1h);
+    scene.run_for(15s);
+    for (int i = 0; i < 3; ++i) CHECK(scene.wait({0, 1}, 1s));
   }
 }
 
@@ -231,7 +273,7 @@ TEST_CASE_FIXTURE(PullScene, "a repair either runs before the next wait ends, or
 
 TEST_CASE_FIXTURE(PullScene, "verify reports nothing while both sites write and delete") {
   link_all();
-  keep_changing(200);
+  keep_changing(200, 10ms);
   std::uint64_t in_flight = 0;
   for (int i = 0; i < 5; ++i) {
     run_for(1s);
@@ -240,6 +282,32 @@ TEST_CASE_FIXTURE(PullScene, "verify reports nothing while both sites write and 
     in_flight += compared.in_flight;
   }
   CHECK(in_flight > 0);
+}
+
+TEST_CASE_FIXTURE(PullScene, "a source answers every damaged request, and goes on") {
+  fill(0, 50, 10);
+  REQUIRE(link({0, 1}));
+  const causal::Seen dots = seen(0, 0);
+  const std::vector<wire::SiteMessage> requests{
+      wire::SiteRead{{{.since = dots}, {.partition = {1}, .after = named(0).bytes}, {.partition = {2}}}, 100},
+      wire::SiteCheckpoint{{{.seen = dots}, {.partition = {1}}}},
+      wire::SiteChunk{format::large::key_of_chunk({{1}, 2}, 0).bytes},
+      wire::SiteDigests{{}, format::encode_ranges({{Token{0}, Token{1000}}})},
+      wire::SiteChanges{{{}, {PartitionId{1}, "position"}}},
+      wire::ReplicaSurvey{{{}}}};
+  std::size_t unanswered = 0;
+  for (const wire::SiteMessage& one : requests) {
+    const Bytes intact = wire::encode_site_message({world(1).host(0).hello().cluster}, one);
+    for (std::size_t bit = 0; bit < 8 * intact.size(); ++bit) {
+      Bytes damaged = intact;
+      damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ 1 << bit % 8);
+      ++unanswered;
+      ask(0, port::SiteRequest{damaged}, [&](const auto&) { --unanswered; });
+      run_for(1ms);
+    }
+  }
+  CHECK(run_until([&] { return unanswered == 0; }, 10s));
+  CHECK(wait({0, 1}));
 }
 
 TEST_CASE("clusters that cannot be linked are refused with the reason, and stay unchanged") {

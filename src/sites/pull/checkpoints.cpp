@@ -53,10 +53,16 @@ void Checkpoints::on_surveyed(const std::vector<feed::Surveyed>& surveyed) {
   for (const feed::Surveyed& one : surveyed) {
     if (!partitions_->contains(one.partition)) continue;
     Partition& partition = *partitions_->at(one.partition);
-    const causal::Seen resolved = causal::resolve(one.by_majority, partition.position.own());
+    const Position& position = partition.position;
+    causal::Seen resolved = causal::resolve(one.by_majority, position.own());
+    causal::Seen reported = one.by_majority;
+    if (!position.deferred().empty() && !partition.is_resyncing() && position.makes_up_for_deferred(resolved)) {
+      resolved.join(position.deferred());
+      reported = causal::abbreviate(resolved, feed::surveyed_gaps_max);
+    }
     if (const auto time_ms = partition.targets.reach(resolved)) deliver(partition, *time_ms);
     chase(partition, offers);
-    confirmed[partition.id] = confirmed_dots(one.by_majority, resolved, partition.position.coming());
+    confirmed[partition.id] = confirmed_dots(reported, resolved, position.coming());
   }
   publish_deliveries();
   if (!offers.empty()) channel_->feed().apply(channel_->source(), offers, [](const auto&) {});
@@ -74,9 +80,10 @@ void Checkpoints::chase(Partition& partition, std::vector<wire::PartitionRows>& 
   if (now >= partition.skipped_at + replica_skip_period) partition.skipped_replicas = 0;
   const Targets::Target* overdue = partition.targets.received_by(now - target_timeout);
   if (overdue == nullptr || partition.behind_since) return;
-  if (partition.position.own().covers(overdue->dots)) {
+  if (const causal::Seen dots = overdue->dots.without(partition.position.deferred());
+      partition.position.own().covers(dots)) {
     // Other replicas here have missed rows. An offer that they cannot meet makes them fetch those.
-    offers.push_back({.partition = partition.id, .offer = {{.required = overdue->dots, .seen = overdue->dots}}});
+    offers.push_back({.partition = partition.id, .offer = {{.required = dots, .seen = dots}}});
   } else if (!failure_ && !partition.position.expects(overdue->dots) && now >= partition.skipped_at + target_timeout) {
     // The replica that is being read has missed writes.
     ++partition.skipped_replicas;

@@ -55,7 +55,14 @@ Link::Link(feed::Feed& feed, ClusterId source, LargeRows& large_rows, const home
       next_hello_(runner_.now()) {}
 
 void Link::advance(const std::vector<storage::PartitionSurvey>& replicas, std::vector<ClusterId> direct_sites) {
-  assign(replicas);
+  const auto is_reachable = [this](NodeId node) { return runner_.view().peers.reachable(node); };
+  for (const storage::PartitionSurvey& replica : replicas) {
+    std::shared_ptr<Partition>& partition = (*partitions_)[replica.partition];
+    if (!partition) partition = std::make_shared<Partition>(replica.partition, runner_.now());
+    partition->on_surveyed(replica.seen, runner_.now());
+    if (std::ranges::all_of(runner_.ring().owners(partition->id), is_reachable))
+      partition->on_all_reachable(runner_.now());
+  }
   for (const wire::Confirmation& one : progress())
     if (one.delivered_ms != 0) partitions_->at(one.partition)->progress_known_at = runner_.now();
   reader_->set_direct_sites(std::move(direct_sites));
@@ -68,14 +75,9 @@ void Link::advance(const std::vector<storage::PartitionSurvey>& replicas, std::v
   channel_->call(wire::SiteHello{}, std::bind_front(&Link::on_hello, shared_from_this()));
 }
 
-void Link::assign(const std::vector<storage::PartitionSurvey>& replicas) {
+void Link::keep_only(const std::vector<PartitionId>& pulled) {
   Partitions former = std::exchange(*partitions_, {});
-  for (const storage::PartitionSurvey& replica : replicas) {
-    partitions_->insert(former.extract(replica.partition));
-    std::shared_ptr<Partition>& partition = (*partitions_)[replica.partition];
-    if (!partition) partition = std::make_shared<Partition>(replica.partition, runner_.now());
-    partition->on_surveyed(replica.seen, runner_.now());
-  }
+  for (const PartitionId id : pulled) partitions_->insert(former.extract(id));
   for (const auto& [id, partition] : former) partition->is_released = true;
 }
 
@@ -98,7 +100,7 @@ bool Link::resync(PartitionId partition) {
 }
 
 void Link::close() {
-  assign({});
+  keep_only({});
   channel_->close();
 }
 

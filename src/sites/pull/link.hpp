@@ -29,6 +29,8 @@ class Link : public std::enable_shared_from_this<Link> {
 
   /// Takes this node's replicas of the partitions that it pulls, and wire::SiteRead::direct. Call it once a second.
   void advance(const std::vector<storage::PartitionSurvey>& replicas, std::vector<ClusterId> direct_sites);
+  /// Releases all other partitions. It needs no survey, so it also works while the disk hangs.
+  void keep_only(const std::vector<PartitionId>& pulled);
   /// Returns whether the source has answered lately, so that its writes need not come by way of other sites.
   bool is_connected() const { return channel_->is_open() && checkpoints_->is_connected(runner_.now()); }
   /// Starts a resync of the partition. Returns false unless this node is pulling it.
@@ -42,7 +44,6 @@ class Link : public std::enable_shared_from_this<Link> {
   wire::LinkReport report(const ring::Link& link, const port::View& view) const;
 
  private:
-  void assign(const std::vector<storage::PartitionSurvey>& replicas);
   void on_hello(Result<wire::SiteHelloReply> reply);
   void log_problem();
 

@@ -54,6 +54,7 @@ void Links::follow_policy() {
     links_.insert(former.extract(named.cluster));
     std::shared_ptr<Link>& link = links_[named.cluster];
     if (!link) link = std::make_shared<Link>(feed_, named.cluster, large_rows_, homes_);
+    link->keep_only(pulled_);
     assignments.push_back({{named.name, named.cluster, endpoint_of(named)}, pulled_, !named.paused});
   }
   for (const auto& [source, link] : former) link->close();

@@ -65,7 +65,7 @@ Result<> PageBatch::add(const std::shared_ptr<Partition>& partition, wire::Parti
   for (storage::ScannedRow& row : sorted->large)
     large_rows_.add(channel_, partition, std::move(row.key), std::move(row.object));
   wire::PartitionRows& last_piece = add_pieces(page);
-  if (pass && pass->held)
+  if (pass && pass->absent)
     finish_resync(channel_, partition, *std::move(pass));
   else if (pass)
     last_piece.offer = std::move(pass->offer);

@@ -10,6 +10,7 @@ namespace {
 
 constexpr Duration first_read_backoff = 200ms;
 constexpr Duration first_adoption_timeout = 2s;
+constexpr Duration deferral_min = 10s;
 
 }  // namespace
 
@@ -27,10 +28,11 @@ Duration Failures::backoff(Duration first) const { return first * (1U << std::mi
 
 void Partition::on_surveyed(causal::Seen own, Instant now) {
   position.set_own(std::move(own));
+  if (position.deferred().empty() || is_resyncing()) deferred_since_ = now;
   if (position.is_doubted()) {
     expectation_ = {};
   } else if (position.own().covers(expectation_.dots)) {
-    expectation_ = {position.coming(), jobs.next(), now};
+    expectation_ = {position.coming().without(position.deferred()), jobs.next(), now};
   } else if (jobs.has_any_before(expectation_.next_job)) {
     expectation_.since = now;
   } else if (now >= expectation_.since + stuck_rows_.backoff(first_adoption_timeout)) {
@@ -38,6 +40,10 @@ void Partition::on_surveyed(causal::Seen own, Instant now) {
     is_stuck_ = false;
     expectation_ = {};
   }
+}
+
+void Partition::on_all_reachable(Instant now) {
+  if (now >= deferred_since_ + deferral_min) position.doubt_deferred();
 }
 
 void Partition::set_behind(bool is_behind, Instant now) {

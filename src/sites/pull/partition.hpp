@@ -66,6 +66,8 @@ class Partition {
 
   /// Takes the replica's present `seen`, and doubts the coming dots if they are overdue.
   void on_surveyed(causal::Seen own, Instant now);
+  /// Reports that all replicas are reachable, so that the deferred dots are worth another offer now and then.
+  void on_all_reachable(Instant now);
   void set_behind(bool is_behind, Instant now);
   /// Reports that a read has brought no page.
   void on_no_news(Instant now);
@@ -93,6 +95,7 @@ class Partition {
     Instant since;
   };
   Expectation expectation_;
+  Instant deferred_since_;
   Failures failures_;
   Failures stuck_rows_;  ///< counts once for each attempt at all of them
   bool is_stuck_{};

@@ -25,6 +25,7 @@ void Position::set_own(causal::Seen own) {
     doubt();
   }
   if (own != own_) own_ = std::move(own);  // an unchanged set has its gaps counted already
+  relayed_ = relayed_.without(own_);
   has_own_ = true;
 }
 
@@ -57,8 +58,8 @@ wire::PartitionRead Position::next_read(PartitionId partition) {
   ensure(can_read(), "a read starts from the replica's seen");
   if (!pass_) {
     if (std::exchange(is_doubted_, false)) {
-      coming_ = {};
-      lists_gaps_ = true;
+      defers_next_pass_ = !relayed_.empty();
+      forget_coming();
     }
     return {.partition = partition, .since = since(), .resync = wants_resync_};
   }
@@ -82,32 +83,32 @@ Result<std::optional<FinishedPass>> Position::on_page(const wire::PartitionPage&
   if (!pass_) {
     lists_gaps_ = has_fragmented_actor(row_dots) || (lists_gaps_ && !is_last);
     // A later `seen` could include writes to rows that the pass has already left behind.
-    pass_ = Pass{
-        page.replica, is_last ? causal::Seen() : since(), {{.seen = page.seen, .relayed = page.relayed}, page.held}};
+    pass_ =
+        Pass{page.replica, is_last ? causal::Seen() : since(), {.seen = page.seen, .relayed = page.relayed}, page.held};
   }
-  FinishedPass& result = pass_->result;
   if (page.replica != pass_->replica || (!is_last && page.complete_to == pass_->after) ||
       (is_resyncing() && !page.held))
     return fail(ErrorCode::malformed, "the other site has sent a page that does not continue its pass");
-  if (page.held && !result.held) {
+  if (page.held && !pass_->held) {
     wants_resync_ = true;
     return fail(ErrorCode::unavailable, "the other site has reaped deletes during a pass");
   }
 
   if (!is_last) pass_->after = page.complete_to;
   pass_->row_dots.join(row_dots);
-  result.offer.required.join(page.assumed);
-  result.offer.reaped.join(page.reaped);
-  if (page.held) result.held->join(*page.held);
+  pass_->offer.required.join(page.assumed);
+  pass_->offer.reaped.join(page.reaped);
+  if (page.held) pass_->held->join(*page.held);
   if (!is_last) return std::nullopt;
   return finish_pass();
 }
 
 FinishedPass Position::finish_pass() {
   Pass pass = *std::exchange(pass_, std::nullopt);
-  causal::Offer& offer = pass.result.offer;
+  causal::Offer& offer = pass.offer;
   offer.required.join(pass.row_dots);
-  if (pass.result.held) pass.result.held->join(offer.required);
+  std::optional<causal::Seen> absent;
+  if (pass.held) absent = offer.seen.without(*pass.held).without(offer.required);
   // These two sets cover the `since` of each read. A later page can also skip a row for a dot outside the offer, and
   // that write may have replaced an offered one.
   const bool is_one_page = pass.after.empty();
@@ -117,14 +118,32 @@ FinishedPass Position::finish_pass() {
   coming_.join(offer.seen);
   coming_.join(pass.row_dots);
   wants_resync_ = false;
-  return std::move(pass.result);
+  leave_out_deferred(offer, absent.has_value());
+  relayed_.join(offer.relayed.without(offer.required));
+  return {std::move(offer), std::move(absent)};
+}
+
+void Position::leave_out_deferred(causal::Offer& offer, bool is_resync) {
+  const bool defers = std::exchange(defers_next_pass_, false);
+  if (defers) deferred_.dots.join(offer.relayed.without(offer.required));
+  if (deferred_.dots.empty()) return;
+  // The silent replica may have a value whose tombstone the source has reaped. These gaps cause another resync then.
+  if (is_resync) deferred_.dots.join(offer.seen.up_to(offer.reaped).without(offer.required));
+  for (causal::Seen* dots : {&offer.seen, &offer.required, &offer.relayed}) *dots = dots->without(deferred_.dots);
+  offer.required.join(deferred_.required);
+  if (defers || is_resync) deferred_.required = offer.required;
+}
+
+void Position::forget_coming() {
+  coming_ = relayed_ = {};
+  deferred_ = {};
+  lists_gaps_ = true;
 }
 
 void Position::restart() {
   pass_.reset();
-  coming_ = {};
+  forget_coming();
   has_own_ = false;
-  lists_gaps_ = true;
 }
 
 void Position::force_resync() {

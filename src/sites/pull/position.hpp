@@ -10,7 +10,7 @@ namespace starling::sites {
 /// The result of a pass over one partition of the source.
 struct FinishedPass {
   causal::Offer offer;
-  std::optional<causal::Seen> held;  ///< of a resync: the dots of all siblings that the source still has
+  std::optional<causal::Seen> absent;  ///< of a resync: the dots that the source has seen and no longer holds
 };
 
 /// How far a puller has read one partition of the source.
@@ -18,19 +18,25 @@ struct FinishedPass {
 /// It asks for the rows outside its replica's *own* `seen` and the dots that are *coming*: those of finished passes,
 /// whose rows may still be on their way to the disk. That guess cannot lose a write, because each offer requires every
 /// dot that the pass has skipped. If the guess was wrong, the offer is not adopted, and the puller asks again.
+///
+/// An offer's relayed dots are adopted only once every replica has answered. If that is overdue, they are *deferred*:
+/// they stay among the coming dots, but no offer names them, so that the link goes on without the silent replica.
 class Position {
  public:
   /// Takes the present `seen` of this node's replica.
   void set_own(causal::Seen own);
   const causal::Seen& own() const { return own_; }
   const causal::Seen& coming() const { return coming_; }
+  const causal::Seen& deferred() const { return deferred_.dots; }
+  /// Returns whether replicas with this `seen` have every row that has replaced a deferred dot.
+  bool makes_up_for_deferred(const causal::Seen& seen) const { return !is_doubted_ && seen.covers(deferred_.required); }
   /// Returns whether all these dots are here or coming.
   bool expects(const causal::Seen& dots) const;
 
   /// Returns false until set_own(), also after restart().
   bool can_read() const { return has_own_; }
   bool is_in_pass() const { return pass_.has_value(); }
-  bool is_resyncing() const { return wants_resync_ || (pass_ && pass_->result.held); }
+  bool is_resyncing() const { return wants_resync_ || (pass_ && pass_->held); }
   /// Returns about how many bytes the next read spends on listing gaps. It is 0 unless the sets are fragmented.
   std::uint64_t gap_bytes() const;
 
@@ -43,7 +49,9 @@ class Position {
   /// Makes the next pass ask again for the coming dots that have not arrived.
   void doubt() { is_doubted_ = true; }
   bool is_doubted() const { return is_doubted_; }
-  /// Does so too, and abandons the present pass. The page of a read that is under way must be dropped.
+  /// Does so if any dots are deferred.
+  void doubt_deferred() { is_doubted_ |= !deferred().empty(); }
+  /// Acts as doubt(), and abandons the present pass. The page of a read that is under way must be dropped.
   void restart();
   /// Restarts with a resync.
   void force_resync();
@@ -52,19 +60,29 @@ class Position {
   struct Pass {
     wire::ReplicaBoot replica;
     causal::Seen since;
-    FinishedPass result;
+    causal::Offer offer;
+    std::optional<causal::Seen> held;
     causal::Seen row_dots{};
     Bytes after{};
+  };
+  struct Deferred {
+    causal::Seen dots;
+    causal::Seen required;  ///< by the offers that would have had them
   };
 
   causal::Seen expected() const;
   causal::Seen since() const;
   bool has_fragmented_actor(const causal::Seen& dots) const;
   FinishedPass finish_pass();
+  void leave_out_deferred(causal::Offer& offer, bool is_resync);
+  void forget_coming();
 
   /// From the first read of a pass to its end, the union of these two only grows.
   causal::Seen own_;
   causal::Seen coming_;
+  causal::Seen relayed_;  ///< the coming dots that wait for the answers of all replicas
+  Deferred deferred_;
+  bool defers_next_pass_{};
   bool has_own_{};
   bool is_doubted_{};
   bool wants_resync_{};

@@ -78,8 +78,8 @@ void Reader::catch_up() {
     return std::tuple(*one->behind_since, hash_words(channel_->source().value, one->id.value));
   });
 
-  // One more share of the window is for the rows that are being stored.
-  const std::uint64_t share = channel_->window().size() / (std::min(count_behind(), parallel_reads) + 1);
+  // A quarter of the window is for the rows that are being stored.
+  const std::uint64_t share = channel_->window().size() * 3 / 4 / std::min(count_behind(), parallel_reads);
   const std::uint64_t bytes_max = std::max({share, read_bytes_min, candidates.front()->position.gap_bytes()});
   Selection selection;
   for (std::uint64_t expected = 0; expected < bytes_max && selection.size() < candidates.size();) {

@@ -9,7 +9,8 @@ namespace {
 
 constexpr Duration earlier_jobs_poll = 100ms;
 constexpr Duration resync_retry_delay = 1s;
-constexpr int resync_attempts_max = 6;
+/// Enough for anti-entropy to bring a puller the writes that only the other replicas have.
+constexpr int resync_attempts_max = 10;
 /// What one step of the comparison counts as at the disk's gate, in bytes.
 constexpr std::uint64_t comparison_work = 64 * 1024;
 
@@ -21,7 +22,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
         partition_(std::move(partition)),
         job_(partition_->jobs.begin()),
         offer_(std::move(pass.offer)),
-        absent_(planted(Bug::resync_skipped) ? causal::Seen() : offer_.seen.without(*pass.held)) {
+        absent_(planted(Bug::resync_skipped) ? causal::Seen() : *std::move(pass.absent)) {
     offer_.compared = true;
     if (planted(Bug::resync_deletes_unseen)) absent_.join(partition_->position.own().without(offer_.seen));
     ++partition_->resyncs;
@@ -50,7 +51,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
 
   void compare(const Result<>& admitted) {
     const PartitionId id = partition_->id;
-    if (partition_->is_released || !channel_->is_open() || !channel_->feed().is_puller(id)) return finish();
+    if (partition_->is_released || !channel_->is_open() || !channel_->feed().is_puller(id)) return give_up();
     if (!admitted) return retry(admitted.error());
     const storage::RemainingKeys keys{id, runner_.ring().first_token(id), runner_.ring().last_token(id), compared_to_};
     const std::uint64_t hlc = runner_.view().time.earliest.unix_ms << 16;
@@ -81,6 +82,11 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
   void retry(const Error& error) {
     if (++attempts_ < resync_attempts_max) return runner_.after(resync_retry_delay, bind(&ResyncEnd::await_rows));
     partition_->on_stuck(error);
+    give_up();
+  }
+
+  void give_up() {
+    partition_->position.doubt_deferred();  // they would count as delivered without their deletes
     finish();
   }
 
@@ -102,7 +108,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
 }  // namespace
 
 void finish_resync(std::shared_ptr<Channel> channel, std::shared_ptr<Partition> partition, FinishedPass pass) {
-  ensure(pass.held.has_value(), "only a resync lists what the source holds");
+  ensure(pass.absent.has_value(), "only a resync lists what the source holds");
   std::make_shared<ResyncEnd>(std::move(channel), std::move(partition), std::move(pass))->await_rows();
 }
 

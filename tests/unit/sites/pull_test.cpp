@@ -89,6 +89,22 @@ TEST_CASE("dots that do not arrive are asked for again, but not while their work
   CHECK(partition.position.next_read({}).since.empty());
 }
 
+TEST_CASE("relayed dots that are overdue leave the offers, which then require the rows of their pass") {
+  Position position;
+  position.set_own({});
+  const wire::PartitionPage page{.seen = dots({1, 2, 3}), .relayed = dots({1, 3})};
+  CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
+  position.doubt();
+  CHECK(last_page(position, page, dots({3})).offer.seen == dots({2, 3}));
+  CHECK_FALSE(position.makes_up_for_deferred(dots({2})));
+  CHECK(position.makes_up_for_deferred(dots({3})));
+
+  const causal::Offer later = last_page(position, {.seen = dots({1, 4})}, {}).offer;
+  CHECK((later.seen == dots({4}) && later.required == dots({3})));
+  position.doubt_deferred();
+  CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
+}
+
 TEST_CASE("a sink reaches a target however far it is behind, and may skip one") {
   Targets targets;
   for (std::uint64_t n = 1; n <= 100; ++n) targets.add({dots({n}), n, {}});
