@@ -45,6 +45,14 @@ struct PullScene : SitesScene {
     }
     REQUIRE(run_until([&] { return done == count; }, 10s));
   }
+  void delete_and_reap(SiteIndex at, const ring::Key& key) {
+    const Bytes context = request<port::GetReply>(at, port::GetRequest{key}).value().context;
+    REQUIRE(ask(at, port::PutRequest{.key = key, .tombstone = true, .context = context}));
+    for (HostIndex turn = 0; turn < 9; ++turn) {
+      world(at).ask(turn % 3, port::RepairNowRequest{});
+      run_for(4s);
+    }
+  }
   /// Overwrites or deletes one of the first keys at a random site in each period, until the scene ends.
   void keep_changing(std::size_t keys, Duration period) {
     port::PutRequest put{.key = named(random.below(keys)), .tombstone = random.chance(1, 2)};

@@ -111,12 +111,7 @@ TEST_CASE("a link goes on while the only replica that could claim a relayed dot 
   std::uint64_t later_resyncs = 0;
   SUBCASE("in a plain pass") {}
   SUBCASE("in a resync, which is repeated with that replica") {
-    const Bytes context = scene.request<port::GetReply>(0, port::GetRequest{scene.named(0)}).value().context;
-    REQUIRE(scene.ask(0, port::PutRequest{.key = scene.named(0), .tombstone = true, .context = context}));
-    for (HostIndex turn = 0; turn < 9; ++turn) {
-      scene.world(0).ask(turn % 3, port::RepairNowRequest{});
-      scene.run_for(4s);
-    }
+    scene.delete_and_reap(0, scene.named(0));
     later_resyncs = 1;
   }
   REQUIRE((scene.link({1, 2}) && scene.link({2, 1})));
@@ -131,6 +126,26 @@ TEST_CASE("a link goes on while the only replica that could claim a relayed dot 
   scene.run_for(20s);
   CHECK(scene.noticed(2, port::NoticeKind::link_resynced) >= resyncs + later_resyncs);
   for (HostIndex host = 0; host < 3; ++host) CHECK(scene.seen(2, host).covers(scene.seen(0, 0)));
+}
+
+TEST_CASE("a resync writes no tombstone before its node knows the time") {
+  PullScene scene(1);
+  scene.write(0, scene.named(0), "deleted");
+  REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+  scene.change(0, ring::SitesChange::Kind::pause, 1);
+  scene.delete_and_reap(0, scene.named(0));
+  scene.isolate(1);
+  scene.change(0, ring::SitesChange::Kind::resume, 1);
+  scene.kill(1);
+  scene.mend_all();
+  scene.world(1).host(0).disk().on_committed = [](const storage::Command& command, const auto&) {
+    if (const auto* deletes = std::get_if<storage::DeleteAbsent>(&command)) CHECK(deletes->hlc != 0);
+  };
+  scene.world(1).host(0).start();
+  scene.run_for(30s);
+  scene.world(1).start_all();
+  REQUIRE(scene.wait({0, 1}));
+  CHECK(scene.values(1, scene.named(0)).empty());
 }
 
 TEST_CASE("a link goes around a disk that hangs") {

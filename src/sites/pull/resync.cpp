@@ -55,6 +55,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
     if (!admitted) return retry(admitted.error());
     const storage::RemainingKeys keys{id, runner_.ring().first_token(id), runner_.ring().last_token(id), compared_to_};
     const std::uint64_t hlc = runner_.view().time.earliest.unix_ms << 16;
+    if (hlc == 0) return retry({ErrorCode::unavailable, "this node has not checked its clock yet"});
     runner_.store<storage::DeleteAbsentAnswer>(storage::DeleteAbsent{keys, absent_, hlc},
                                                bind(&ResyncEnd::on_compared));
   }
