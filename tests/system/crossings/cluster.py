@@ -75,6 +75,7 @@ class Node(harness.Node):
     def throttle(self, slow):
         """Limits repair and transfers so that one large value takes minutes."""
         rates = 'repair.rate = "64KiB"\ntransfer.rate = "64KiB"\n'
+        self.is_throttled = slow
         self.config.write_text(rates if slow else "")
         if self.runs():
             self.process.send_signal(signal.SIGHUP)

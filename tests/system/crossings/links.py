@@ -111,7 +111,12 @@ class Links(Feature):
             seen = eventually(lambda: remote.read(key))
             (remote.delete if key.startswith("deleted") else remote.put)(key, seen)
         bucket.put(f"deleted {number}")
-        cluster.kvcli("link", "wait", partner.name, "--for", f"{PATIENCE}s", node=cluster.coordinator())
+        if cluster.impaired() and any(node.is_throttled for node in cluster.members):
+            # No majority has the earlier rounds, so `link wait` would wait for the repair. New writes must not.
+            for key in changed:
+                eventually(lambda: bucket.read(key))
+        else:
+            cluster.kvcli("link", "wait", partner.name, "--for", f"{PATIENCE}s", node=cluster.coordinator())
 
     def check_healed(self, cluster):
         partner = self.partner_of(cluster)
