@@ -64,7 +64,7 @@ FLAGS = {
     "collection": {"keys", "bytes", "node", "dir", "keep"},
     "overload": {"limit", "time", "node", "report", "dir", "keep"},
     "sites": OF_EVERY_RUN | {"node"},
-    "link": OF_EVERY_RUN - {"seed"} | {"keys", "bytes", "node"},
+    "link": OF_EVERY_RUN - {"seed"} | {"keys", "bytes", "node", "tcp"},
 }
 
 
@@ -151,6 +151,7 @@ def grammar() -> argparse.ArgumentParser:
     add("--bytes", type=int, help="value size when measuring")
     add("--missed", type=int, help="writes missed in outage")
     add("--size", type=int, help="size of a large value in upload and uploads, in MiB")
+    add("--tcp", choices=("cubic", "bbr"), help="the congestion control in link; this machine's by default")
     add("--limit", choices=("disk", "cpu", "link"), help="the resource that overload throttles; disk by default")
     add("--dir", type=directory, help="directory for the nodes' temporary data")
     add("--keep", action="store_true", help="leave data and logs there; with --attach, leave the keys")

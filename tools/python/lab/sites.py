@@ -10,7 +10,7 @@ from lab.cluster import Cluster
 from lab.delay import DELAY_NEEDS
 from lab.host import Host
 from lab.machine import Machine
-from lab.network import Network
+from lab.network import SUBNET, Network, ip
 from lab.nodes import KVNODE, Node
 from lab.programs import execute, program
 
@@ -74,6 +74,11 @@ class DistantSite(Site):
         """Limits what the site sends, with a queue of one round trip."""
         execute("tc", "qdisc", "replace", "dev", self.uplink, "root", "tbf", "rate", f"{megabits}mbit",
                 "burst", "32k", "latency", f"{ROUND_TRIP_MS}ms")
+
+    def set_congestion_control(self, algorithm: str) -> None:
+        """Applies to the TCP connections that the site's hosts make or accept from now on."""
+        for host in self.members:
+            ip(f"route change {SUBNET} dev eth0 congctl {algorithm}", enter=host.link.enter)
 
     def cut_off(self) -> contextlib.AbstractContextManager[None]:
         """Drops all packets between this site and others. Clients still reach it."""

@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import pathlib
 import time
 
 from lab.nodes import PATIENCE
@@ -83,9 +84,11 @@ def measure_delay(sites: TwoSites, arguments: argparse.Namespace) -> None:
 
 def run(arguments: argparse.Namespace) -> int:
     with two_sites(arguments.inside, dict(arguments.node)) as sites:
-        print(f"two sites, {ROUND_TRIP_MS} ms and {MEGABITS} Mbit/s apart; values of {arguments.bytes} bytes")
+        tcp = arguments.tcp or pathlib.Path("/proc/sys/net/ipv4/tcp_congestion_control").read_text().strip()
+        print(f"two sites, {ROUND_TRIP_MS} ms and {MEGABITS} Mbit/s apart; {tcp}; values of {arguments.bytes} bytes")
         for site in sites:
             site.limit_rate(MEGABITS)
+            site.set_congestion_control(tcp)
         sites.west.network.add_zone("unlinked")
         unlinked = DistantSite(arguments.inside / "unlinked", sites.west.network, 30, **dict(arguments.node))
         with contextlib.closing(unlinked):
