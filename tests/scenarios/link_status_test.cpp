@@ -87,6 +87,21 @@ TEST_CASE_FIXTURE(WatchedLink, "a link is suspended and resumed while each site 
   CHECK((is(0, State::running) && is(1, State::running)));
 }
 
+TEST_CASE_FIXTURE(WatchedLink, "the status names a node that alone cannot reach the source") {
+  world(1).call_site = [pass = world(1).call_site](HostIndex caller, port::SiteCall call, Host::SiteAnswered answered) {
+    pass(caller, std::move(call), [caller, answered = std::move(answered)](Result<Bytes> answer) {
+      if (caller == 2) answer = fail(ErrorCode::unavailable, "no route");
+      answered(std::move(answer));
+    });
+  };
+  run_for(20s);
+  const std::string problem = status(1).links.at(0).problem;
+  CHECK_MESSAGE((problem.starts_with("only at node '") && problem.ends_with("2': no route")), problem);
+  isolate(1);
+  run_for(40s);
+  CHECK_FALSE(status(1).links.at(0).problem.starts_with("only at"));
+}
+
 TEST_CASE_FIXTURE(WatchedLink, "reclaiming suspends only a link that lags") {
   demand(ask(0, port::RepairNowRequest{.reclaim = true}));
   run_for(15s);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "membership/node_names.hpp"
+
 namespace starling::health {
 namespace {
 
@@ -23,6 +25,26 @@ void add_link_report(const wire::LinkReport& report, port::LinkStatus& link) {
   if (lags(link)) link.state = std::max(link.state, State::behind);
   if (link.partitions_behind > 0) link.state = std::max(link.state, State::catching_up);
   if (!report.problem.empty()) link.state = std::max(link.state, report.refused ? State::refused : State::down);
+}
+
+/// Adds the reports of all members. A problem that only some of them have, such as a missing route, names those.
+void add_link_reports(const Roster& roster, Instant now, port::LinkStatus& link) {
+  std::vector<NodeId> troubled;
+  bool works_somewhere = false;
+  for (const ring::Member& member : roster.ring().members()) {
+    const wire::Reach* reach = roster.reaches.report_of(member.id, now);
+    if (reach == nullptr) continue;
+    for (const wire::LinkReport& report : reach->links) {
+      if (report.name != link.name || report.consumer != link.is_consumer() || report.partitions == 0) continue;
+      add_link_report(report, link);
+      if (member.id == roster.self) link.own = report;
+      if (!report.problem.empty()) troubled.push_back(member.id);
+      works_somewhere |= report.problem.empty();
+    }
+  }
+  if (works_somewhere && !troubled.empty())
+    link.problem = "only at " + membership::names_of(roster.membership, troubled) + ": " + link.problem;
+  if (!link.lag_ms) link.state = std::max(link.state, port::LinkStatus::State::catching_up);
 }
 
 /// Returns the status of a link or consumer on which nobody has reported.
@@ -46,20 +68,7 @@ std::vector<port::LinkStatus> judge_links(const Roster& roster, Instant now) {
     const Direction direction = consumer.is_site() ? Direction::to : Direction::feed;
     links.emplace_back(unreported_link(consumer, direction, ring)).user = consumer.user;
   }
-
-  for (const ring::Member& member : ring.members()) {
-    const wire::Reach* reach = roster.reaches.report_of(member.id, now);
-    if (reach == nullptr) continue;
-    for (const wire::LinkReport& report : reach->links) {
-      const auto link = std::ranges::find_if(
-          links, [&](const auto& one) { return one.name == report.name && one.is_consumer() == report.consumer; });
-      if (link == links.end() || report.partitions == 0) continue;
-      add_link_report(report, *link);
-      if (member.id == roster.self) link->own = report;
-    }
-  }
-  for (port::LinkStatus& link : links)
-    if (!link.lag_ms) link.state = std::max(link.state, port::LinkStatus::State::catching_up);
+  for (port::LinkStatus& link : links) add_link_reports(roster, now, link);
   return links;
 }
 

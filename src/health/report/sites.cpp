@@ -19,7 +19,8 @@ std::string lag_cause(const port::LinkStatus& link) {
   if (link.direction == port::LinkStatus::Direction::feed)
     return fmt::format("start its reader, or run 'kvcli feed remove {}'", link.name);
   if (link.is_consumer()) return "check that site with 'kvcli link list'";
-  if (link.partitions_behind > 0) return fmt::format("{} partitions are catching up", link.partitions_behind);
+  if (link.partitions_behind == 1) return "one partition is catching up";
+  if (link.partitions_behind > 1) return fmt::format("{} partitions are catching up", link.partitions_behind);
   return "check the bandwidth between the sites, and the status of both";
 }
 

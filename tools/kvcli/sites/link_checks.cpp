@@ -19,7 +19,8 @@ constexpr std::chrono::milliseconds wait_call_max = 30s;
 std::string pending_text(const api::LinkProgress& progress) {
   std::vector<std::string> links;
   for (const api::PendingLink& link : progress.pending) {
-    links.push_back(fmt::format("{} partitions {} {}", link.partitions, link.direction, link.name));
+    links.push_back(fmt::format("{} partition{} {} {}", link.partitions, link.partitions == 1 ? "" : "s",
+                                link.direction, link.name));
     if (link.bytes > 0) links.back() += ", about " + bytes_in_words(link.bytes);
     if (!link.problem.empty()) links.back() += " (" + link.problem + ")";
   }
@@ -98,6 +99,8 @@ ExitCode verify_link(Session& session, api::Client& client, const LinkArguments&
     print_line(
         fmt::format("{} keys were compared with {}. {} have writes that are still crossing, and all others are equal.",
                     total.keys, total.name, total.in_flight));
+  else if (total.keys == 1)
+    print_line(fmt::format("The only key is equal here and at {}.", total.name));
   else
     print_line(fmt::format("All {} keys are equal here and at {}.", total.keys, total.name));
   return total.differing == 0 ? ExitCode::ok : ExitCode::error;
