@@ -26,7 +26,7 @@ enum class RequestMetrics::Kind : std::uint8_t {
   item_watch,
   feed,
   other,
-  link,  ///< another site's call, or a wait for a link
+  link,              ///< another site's call, or a wait for a link
   idempotency_step,  ///< has no counters of its own
 };
 

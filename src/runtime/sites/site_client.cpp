@@ -80,7 +80,7 @@ void SiteClient::tick_connections(Instant now) {
     return endpoint.configured() && !endpoint.failed() && !is_of_other_cluster(endpoint) && now >= path.avoided_until;
   });
   for (const Path& path : paths_) {
-    path.endpoint->set_dormant(given_may_work && !path.endpoint->configured());
+    path.endpoint->set_dormant(calls_.empty() || (given_may_work && !path.endpoint->configured()));
     path.endpoint->tick(now);
   }
   for (const auto& endpoint : draining_) endpoint->tick(now);

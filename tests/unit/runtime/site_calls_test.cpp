@@ -38,12 +38,12 @@ class SiteCaller final : public EventSink {
   Result<Bytes> call(bool elsewhere = false) {
     answer_.reset();
     calls_.start({{}, {.endpoint = endpoint_, .elsewhere = elsewhere}, "request"});
-    while (!answer_) {
-      calls_.tick();
-      calls_.flush();
-      uv_run(loop_.get(), UV_RUN_ONCE);
-    }
+    while (!answer_) turn();
     return *answer_;
+  }
+
+  void idle(Duration time) {
+    for (const Instant end = loop_.now() + time; loop_.now() < end;) turn();
   }
 
   /// Repeats the call until this node answers it. Returns false after a minute.
@@ -59,6 +59,12 @@ class SiteCaller final : public EventSink {
   }
 
  private:
+  void turn() {
+    calls_.tick();
+    calls_.flush();
+    uv_run(loop_.get(), UV_RUN_ONCE);
+  }
+
   port::SiteEndpoint endpoint_;
   runtime::Loop loop_;
   Handle<uv_timer_t> waking_{[this](uv_timer_t* timer) { return uv_timer_init(loop_.get(), timer); }};
@@ -94,6 +100,14 @@ TEST_CASE("a load balancer gets a new connection when the core asks for another 
   SiteCaller caller({.addresses = {balancer->address()}});
   for (const bool elsewhere : {false, true, true}) CHECK(caller.call(elsewhere).has_value());
   CHECK(balancer->greetings() == 2);
+}
+
+TEST_CASE("a site is dialled only for a call, so a wrong login is not tried again and again") {
+  const auto node = source_node("node", "UNAUTHENTICATED");
+  SiteCaller caller({.addresses = {node->address()}});
+  CHECK(!caller.call().has_value());
+  caller.idle(200ms);
+  CHECK(node->greetings() == 1);
 }
 
 TEST_CASE("a node of another cluster gets no call of a link") {
