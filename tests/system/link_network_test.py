@@ -49,11 +49,11 @@ class LinkNetwork(sites_harness.SitesTest):
     def test_the_source_moves_to_other_machines(self):
         west, east = self.sites(size=1, secured=False, routed=True)
         east.link_from(west)
-        epoch = east.call("cluster.ring")[b"epoch"]
         first = west.members[0]
-        west.join()
+        address = west.join().settings["listen.client"].encode()
         west.wait_until_settled()
-        self.wait_until(lambda: east.call("cluster.ring")[b"epoch"] > epoch, "east has stored the new member")
+        self.wait_until(lambda: any(address in path.read_bytes() for path in east.members[0].data.rglob("segment-*")),
+                        "east has stored the new member's address", every=1, tolerate=FileNotFoundError)
         west.leave(first)
         self.wait_until(lambda: not first.runs(), "the first node has left")
         self.expect_flow(west, east)
