@@ -35,7 +35,8 @@ ClusterRun::ClusterRun(const TrialConfig& config, Setting setting, WorldConfig w
       spare_(world_.add_host().index()),
       forgetful_(world_.random().below(setting_.hosts)),
       reserves_(add_reserves(world_, config, setting_)),
-      leaves_one_dead_(!config.maintenance && setting_.hosts >= can_miss_one && world_.random().chance(1, 4)),
+      leaves_one_dead_(!config.maintenance && setting_.hosts >= can_miss_one && world_.random().chance(1, 4) &&
+                       !setting_.rolls_back),
       workload_(setting_.draw_workload(world_.random())),
       recovery_(world_, clients_, history_,
                 {.keys = workload_.keys,
@@ -207,7 +208,9 @@ void ClusterRun::reunite() {
 }
 
 Dump ClusterRun::recover() {
-  Dump end = recovery_.run();
+  Dump end = recovery_.run([this] {
+    if (config_.feed) feed_.verify(config_.recovery);
+  });
   if (const auto ring = ring_of(world_)) result_.epoch = ring->epoch();
   report(recovery_.violations(), result_.violations);
   report(std::exchange(end.violations, {}), result_.violations);

@@ -29,6 +29,18 @@ std::string periods_of(const std::vector<Linkage::Period>& periods, Route route)
   return text;
 }
 
+/// Runs `cluster recover` whenever the status advises it, as it does when most nodes know of their rollback.
+void keep_readmitting(LinkedWorlds& worlds, SiteIndex site) {
+  worlds.agenda().after(3s, [&worlds, site] { keep_readmitting(worlds, site); });
+  if (worlds.linkage().rollbacks.empty()) return;
+  worlds.ask(site, port::StatusRequest{}, [&worlds, site](const Result<port::ClientReply>& reply) {
+    const auto advises_it = [](const port::Problem& one) { return one.advice.contains("kvcli cluster recover"); };
+    if (!reply || std::ranges::none_of(std::get<port::StatusReply>(*reply).problems, advises_it)) return;
+    const port::ChangeRequest recover{.kind = port::ChangeRequest::Kind::remove, .force = true};
+    worlds.command(site, recover, [](const Result<>&) {});
+  });
+}
+
 }  // namespace
 
 LinkRun::LinkRun(SitesSetting setting, LinkedWorlds& worlds, std::vector<Violation>& violations)
@@ -54,6 +66,7 @@ void LinkRun::start(Instant until) {
   until_ = until;
   keep_adding(1ms * static_cast<int>(random_.below(25'000)));
   for (const Route route : setting_.links) keep_waiting(route);
+  if (setting_.rolls_back) keep_readmitting(worlds_, *setting_.rolls_back);
   // Until it is linked, each site is its own home.
   homes_.start(until, setting_.links_late ? 1 : setting_.sites);
 }

@@ -37,11 +37,12 @@ bool Recovery::reunite() {
   return is_reunited_ = find_each_other();
 }
 
-Dump Recovery::run() {
+Dump Recovery::run(const std::function<void()>& before_writes) {
   if (!is_reunited_ && !reunite()) return {};
   if (config_.convergence != Convergence::by_itself && !read_everything()) return {};
   // Where they do not converge, the difference is what has to be told: no write must hide it.
   if (converge()) {
+    before_writes();
     if (!write_everything()) return {};
     converge();
   }

@@ -28,7 +28,8 @@ class Recovery {
   /// Ends the ring changes, and waits until the nodes have found each other. Returns whether they have.
   bool reunite();
   /// Reunites them if need be. What every replica holds in the end; nothing if it did not come so far.
-  Dump run();
+  /// Calls `before_writes` once the replicas agree, because its own writes would hide a stale copy.
+  Dump run(const std::function<void()>& before_writes = [] {});
   /// Of liveness.
   const std::vector<Violation>& violations() const { return violations_; }
 

@@ -38,6 +38,7 @@ TrialConfig SitesSetting::config_of(SiteIndex site) const {
   config.seed += site << 48;
   Random random(~config.seed * 139);
   config.hosts = trial.hosts.value_or(site_sizes.at(random.below(site_sizes.size())));
+  if (site == 2 && !trial.hosts && random.chance(1, 2)) config.hosts = 1;  // for the sake of time
   if (rolls_back == site || (trial.ring_changes == RingChanges::by_seed && random.chance(1, 2)))
     config.ring_changes = RingChanges::never;
   config.feed |= random.chance(1, 4);
@@ -51,7 +52,7 @@ Setting SitesSetting::setting_of(SiteIndex site) const {
   setting.slowness = slowness;
   setting.goes_on = {};
   setting.shared_keys = Workload::draw(shared);
-  setting.node.partitions = 2U << shared.below(3);
+  setting.node.partitions = 2U << shared.below(sites == 2 ? 3 : 2);
   setting.node.transfer.rate = node::Config{}.transfer.rate;
   if (shared.chance(1, 3)) setting.node.link_suspend_after = 10s;
   setting.reclaims &= shared.chance(1, 2);

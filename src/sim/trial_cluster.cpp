@@ -26,7 +26,7 @@ void upgrade_founder(World& world) {
 Setting setting_of(const TrialConfig& config) {
   const auto hosts = config.machines && !config.hosts ? 6 + Random(~config.seed * 101).below(4) : config.hosts;
   Setting setting(config.seed, hosts, config.maintenance ? RingChanges::always : config.ring_changes, config.backups,
-                  config.data_model || config.maintenance || config.http);
+                  config.data_model || config.maintenance || config.http || config.feed);
   if (config.maintenance) setting.keep_to_majorities();
   setting.node.replicas = config.replicas;
   setting.loses_state |= config.lost_state;

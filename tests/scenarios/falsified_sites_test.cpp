@@ -170,6 +170,22 @@ TEST_CASE_FIXTURE(SitesHistory, "a suspension does not excuse the return of a de
   CHECK(end_with({{value}, {value}}) == "no resurrection");
 }
 
+TEST_CASE_FIXTURE(SitesHistory, "a late attempt is excused only until the sites have exchanged it") {
+  const OpId value = put(0);
+  std::vector<Attempt>& attempts = history.ops[value].attempts;
+  attempts.push_back(attempts.front());
+  attempts.front().outcome = Outcome::in_doubt;
+  exchange();
+  remove(1);
+  exchange();
+  add(0, {.values = {value}});
+  now = now + 1min;
+  CHECK(read(0, {value}) == "");
+  exchange();
+  exchange();
+  CHECK(read(0, {value}) == "crossing");
+}
+
 TEST_CASE_FIXTURE(SitesHistory, "a touch at another site loses only across a suspension") {
   const OpId value = add(0, {.kind = Op::Kind::put, .ttl = 10s});
   exchange();
@@ -213,6 +229,16 @@ TEST_CASE_FIXTURE(SitesHistory, "a copy may be stale until a wait, but never goe
   CHECK(atomic(1, finds(10)) == "copies");
   exchange();
   CHECK(atomic(1, finds(10)) == "homes");
+}
+
+TEST_CASE_FIXTURE(SitesHistory, "the rollback of a copy excuses no loss at the home") {
+  record(0, writes(10));
+  const Instant snapshot = now;
+  record(0, writes(20));
+  ending.linkage.rollbacks = {{1, snapshot, now}};
+  CHECK(atomic(0, finds(10)) == "homes");
+  ending.linkage.rollbacks = {{0, snapshot, now}};
+  CHECK(atomic(0, finds(10)) == "");
 }
 
 TEST_CASE_FIXTURE(SitesHistory, "only a forced promotion may lose a write, and even then versions grow") {

@@ -27,7 +27,7 @@ constexpr Bound bounds[] = {
     {"no lost row", 300'000, 0},
     {"no phantom", 5'000, 0},
     {"no resurrection", 10'000, 0.1},
-    {"nothing left", 2'500, 5},
+    {"nothing left", 6'000, 7},
     {"one ring", 5'000, 0},
     {"overwrite", 7'000, 0.1},
     {"reads", 150'000, 0.05},
@@ -40,8 +40,16 @@ constexpr Bound bounds[] = {
     {"watches", 2'000, 0.2},
 };
 constexpr Bound site_bounds[] = {
-    {"crossing", 10'000, 0.2}, {"sites agree", 500, 0}, {"later wins", 500, 0.5}, {"homes", 3'000, 15},
-    {"copies", 1'000, 0.5},    {"fencing", 10, 0},      {"expiry", 3'000, 0.5},   {"no lost row", 20'000, 0},
+    {"crossing", 30'000, 0.05},
+    {"sites agree", 1'000, 0},
+    {"later wins", 2'000, 0.5},
+    {"homes", 3'000, 3},
+    {"copies", 1'000, 0.5},
+    {"fencing", 50, 0},
+    {"expiry", 15'000, 1},
+    {"no lost row", 40'000, 0},
+    {"whole values", 1'000, 0.2},
+    {"change feed", 15, 10},
 };
 
 void check_bound(Coverage& coverage, const Bound& bound) {
@@ -76,11 +84,13 @@ TEST_CASE("clusters of every size keep their promises under whatever 230 seeds b
   CHECK_MESSAGE(resyncs > 10, "hardly any member returned from an exclusion");
 }
 
-TEST_CASE("linked sites keep their promises, and each of their rules and faults is used") {
+TEST_CASE("linked sites keep their promises, and each of their rules, faults and paths is used") {
   Coverage coverage;
+  PathCounts paths;
   std::set<FaultKind> kinds;
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     const TrialResult result = run_trial({.seed = seed, .sites = true});
+    for (const auto& [path, count] : result.paths) paths[path] += count;
     coverage.add(result.coverage);
     for (const auto& [kind, count] : result.faults_by_kind)
       if (kind >= FaultKind::site_cut) kinds.insert(kind);
@@ -89,6 +99,8 @@ TEST_CASE("linked sites keep their promises, and each of their rules and faults 
   }
   MESSAGE("\n" << coverage.text());
   CHECK(kinds.size() == static_cast<std::size_t>(FaultKind::promotion) + 1 - fault_kinds);
+  paths.erase("comparison_outdated");  // a race, which so few seeds may miss
+  for (const auto& path : paths) CHECK_MESSAGE(path.second > 0, std::string(path.first));
   for (const Bound& bound : site_bounds) check_bound(coverage, bound);
 }
 

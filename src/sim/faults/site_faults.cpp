@@ -48,12 +48,17 @@ Fault site_loss(LinkedWorlds& worlds) {
           .end = [](World& world) { world.start_all(); }};
 }
 
-Fault site_rollback(LinkedWorlds& worlds) {
+Fault site_rollback(LinkedWorlds& worlds, bool is_declared) {
   const auto snapshot = std::make_shared<LinkedWorlds::Snapshot>();
   return {.what = "a snapshot is taken of all disks",
-          .mended = "all nodes start from it",
+          .mended = is_declared ? "all nodes start from it, with --restored" : "all nodes start from it",
           .begin = [&worlds, snapshot](World& world) { *snapshot = worlds.snapshot(world.config().site); },
-          .end = [&worlds, snapshot](World&) { worlds.roll_back(*snapshot); }};
+          .end =
+              [&worlds, snapshot, is_declared](World& world) {
+                for (HostIndex host = 0; is_declared && host < world.hosts(); ++host)
+                  world.host(host).disk().announce_restores();
+                worlds.roll_back(*snapshot);
+              }};
 }
 
 Fault suspension(LinkedWorlds& worlds, SiteIndex other) {
@@ -105,7 +110,8 @@ std::vector<Fault> draw_site_faults(Random& random, LinkedWorlds& worlds, const 
   if (random.chance(1, 3)) add_some(FaultKind::suspension, 2, [&](Route way) { return suspension(worlds, way.from); });
   if (random.chance(1, 2))
     add_some(FaultKind::promotion, 4, [&](Route) { return promotion(terrain, random.chance(1, 5)); });
-  if (terrain.rolls_back) add(FaultKind::site_rollback, *terrain.rolls_back, site_rollback(worlds));
+  if (terrain.rolls_back)
+    add(FaultKind::site_rollback, *terrain.rolls_back, site_rollback(worlds, random.chance(1, 3)));
   return faults;
 }
 

@@ -74,8 +74,13 @@ void Ledger::on_linked(const storage::Command& command, const Result<storage::An
 void Ledger::on_deleted(const storage::DeleteAbsent& command, const storage::DeleteAbsentAnswer& answer) {
   for (const storage::UnseenRow& row : answer.rows) {
     const causal::Object object = causal::decode_object(row.object).value();
+    // Another comparison may have added a tombstone in the same millisecond.
+    std::optional<Issued> added;
     for (const causal::Sibling& sibling : object.siblings)
-      if (sibling.tombstone && sibling.hlc == command.hlc) on_issued(command.keys.partition, sibling.dot, 0);
+      if (sibling.tombstone && sibling.hlc == command.hlc &&
+          (!added || requests_.contains(*added) || witnessed_.contains(*added)))
+        added = {command.keys.partition, sibling.dot};
+    if (added) on_issued(added->first, added->second, 0);
   }
 }
 

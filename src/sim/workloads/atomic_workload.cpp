@@ -241,7 +241,7 @@ void AtomicWorkload::verify_removal(Duration within) {
 }
 
 void AtomicWorkload::verify(Duration within) {
-  if (history().empty() || !newest_ring(world_)->policy().allows(ring::Feature::atomic_keys)) return;
+  if (history().empty() || !allows(world_, ring::Feature::atomic_keys)) return;
   if (!verify_listing(within)) return;
   verify_copy(within);
   verify_removal(within);

@@ -26,4 +26,10 @@ std::optional<ring::Ring> newest_ring(World& world) {
   return newest;
 }
 
+bool allows(World& world, const ring::ClusterFeature& feature) {
+  for (HostIndex host = 0; host < world.hosts(); ++host)
+    if (world.host(host).ready() && world.host(host).policy()->allows(feature)) return true;
+  return false;
+}
+
 }  // namespace starling::sim

@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "ring/features.hpp"
 #include "ring/ring.hpp"
 #include "sim/world/world.hpp"
 
@@ -13,5 +14,7 @@ std::optional<ring::Ring> ring_at(World& world, HostIndex host);
 std::optional<ring::Ring> ring_of(World& world);
 /// With the highest epoch of all that those in service go by.
 std::optional<ring::Ring> newest_ring(World& world);
+/// Returns whether some ready host allows the feature. The rings above are those for clients, and lack the policy.
+bool allows(World& world, const ring::ClusterFeature& feature);
 
 }  // namespace starling::sim

@@ -14,12 +14,24 @@ namespace {
 
 /// Two sites, 160 ms apart, that pull from each other.
 struct LinkedPair : SitesScene {
-  /// Anti-entropy has run and tombstones are reaped by then, unless they wait for something.
-  static constexpr Duration reaping = 5min;
-
   LinkedPair() {
     wan().round_trip = 160ms;
     link_all();
+  }
+
+  /// Runs anti-entropy until the tombstones are reaped, unless they wait for something.
+  void collect_garbage() {
+    for (int round = 0; round < 3; ++round) {
+      for (Site& one : site)
+        for (HostIndex host = 0; host < one.world.hosts(); ++host) one.world.ask(host, port::RepairNowRequest{});
+      run_for(10s);
+    }
+  }
+
+  /// Deletes with a context, because the retry record of another delete would stay for minutes.
+  void read_and_remove(SiteIndex at, std::size_t key) {
+    get(at, key);
+    run(at, {.kind = Op::Kind::remove, .key = key}, /*blind=*/false);
   }
 
   /// Suspends both links while `work` runs and its tombstones are reaped.
@@ -27,7 +39,7 @@ struct LinkedPair : SitesScene {
     change(0, ring::SitesChange::Kind::pause, 1);
     run_for(10s);
     work();
-    run_for(reaping);
+    collect_garbage();
     restart(0);
     demand(resume_paused());
     run_for(30s);
@@ -64,7 +76,7 @@ std::vector<Violation> delete_crosses() {
   LinkedPair scene;
   scene.put(0, 1);
   scene.wait_all();
-  scene.remove(0, 1);
+  scene.read_and_remove(0, 1);
   scene.wait_all();
   return scene.judge();
 }
@@ -88,14 +100,17 @@ std::vector<Violation> replica_misses_linked_rows() {
 std::vector<Violation> row_lost_beside_busy_link() {
   LinkedPair scene;
   const std::array values{scene.put(0, 0), scene.put(1, 1)};
-  scene.run_for(LinkedPair::reaping);
-  for (std::size_t key = 2; key < 60; ++key) scene.put(0, key);
+  scene.collect_garbage();
+  // The replaced dots reach the sink only by offers.
+  for (std::size_t write = 0; write < 120; ++write)
+    scene.run(0, {.kind = Op::Kind::put, .key = 2 + write / 3, .replace = true});
   scene.wait_all();
   for (std::size_t key = 0; key < values.size(); ++key) {
     ensure(scene.world(1).host(0).disk().lose_row(plain_key(key)), "the disk is idle");
     scene.site[1].clients.get(Clients::no_habits, 0, key, Op::Strength::all);
   }
-  scene.run_for(LinkedPair::reaping);
+  scene.run_for(1s);
+  scene.collect_garbage();
   // The read that met the loss may have been wrong, and the ledger reports each defence.
   for (const Holding& held : dump(scene.world(1), scene.history.keys()).holdings)
     if (held.object.siblings.empty()) return {{"no loss", "a replica has lost a value for good", held.key}};
@@ -115,13 +130,13 @@ std::vector<Violation> delete_during_long_cut() {
   scene.put(0, 1);
   scene.wait_all();
   scene.isolate(0);
-  scene.remove(0, 1);
-  scene.run_for(LinkedPair::reaping);
+  scene.read_and_remove(0, 1);
+  scene.collect_garbage();
   scene.mend_all();
   scene.wait_all();
   if (scene.noticed(1, port::NoticeKind::link_resynced) > 0)
     scene.failures.push_back({"cost", "a link that was never suspended had to compare a partition"});
-  scene.run_for(LinkedPair::reaping);
+  scene.collect_garbage();
   for (SiteIndex site = 0; site < scene.sites(); ++site)
     for (const Holding& held : dump(scene.world(site), scene.history.keys()).holdings)
       if (!held.object.siblings.empty()) scene.failures.push_back({"nothing left", "a tombstone stays"});
@@ -147,7 +162,7 @@ std::vector<Violation> writes_during_suspension() {
   scene.wait_all();
   scene.while_suspended([&] {
     for (std::size_t key = 0; key < 10; ++key) {
-      scene.remove(0, key);
+      scene.read_and_remove(0, key);
       scene.put(1, key + 5);
     }
     // Site 1 compares before site 0 has heard of these puts.
@@ -224,7 +239,10 @@ std::vector<Violation> atomic_delete_during_suspension() {
   LinkedPair scene;
   scene.put_atomic(0);
   scene.wait_all();
-  scene.while_suspended([&] { scene.homes.run(0, {.kind = AtomicOp::Kind::remove}); });
+  scene.while_suspended([&] {
+    scene.homes.run(0, {.kind = AtomicOp::Kind::remove});
+    scene.run_for(90s);  // until it is swept
+  });
   scene.run_for(1ms);
   scene.homes.run(1, {});
   return scene.judge();
@@ -270,8 +288,8 @@ std::vector<Violation> feed_behind_reaping() {
   FeedReader reader(scene.world(0), 1, scene.verdict);
   scene.put(0, 1);
   reader.verify(1min);
-  scene.remove(0, 1);
-  scene.run_for(LinkedPair::reaping);
+  scene.read_and_remove(0, 1);
+  scene.collect_garbage();
   scene.restart(0);
   reader.verify(1min);
   return scene.judge();
@@ -279,7 +297,7 @@ std::vector<Violation> feed_behind_reaping() {
 
 constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::tombstones_not_sent, "crossing", "a key is deleted at one site", delete_crosses},
-    {Bug::offer_adopted_early, "crossing", "a replica of the sink has missed rows", replica_misses_linked_rows},
+    {Bug::offer_adopted_early, "no lost row", "a replica of the sink has missed rows", replica_misses_linked_rows},
     {Bug::offer_unverifies, "no loss", "a disk loses rows while a link is busy", row_lost_beside_busy_link},
     {Bug::delivered_early, "crossing", "rows take longer than checkpoints", wait_behind_slow_rows},
     {Bug::reaped_before_confirmed, "cost", "a key is deleted during a long cut", delete_during_long_cut},
