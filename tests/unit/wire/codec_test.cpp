@@ -163,8 +163,8 @@ TEST_CASE("a partition above 16 bits is malformed") {
 TEST_CASE("a list that claims four thousand million items takes no memory") {
   Bytes bytes;
   encode(ActorCheck{.request = {}, .claims = {}}, bytes);
-  REQUIRE(bytes.back() == '\x90');
-  bytes.pop_back();
+  REQUIRE(bytes.ends_with("\x90\xc2"));  // the list, and `serving`
+  bytes.resize(bytes.size() - 2);
   CHECK(!decode_message(bytes + Bytes("\xdd\xff\xff\xff\xff", 5)).has_value());
   // As many items as bytes follow, and the first is none.
   CHECK(!decode_message(bytes + Bytes("\xdd\x01\x00\x00\x00", 5) + Bytes(1 << 24, '\xc0')).has_value());
