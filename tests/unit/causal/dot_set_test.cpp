@@ -145,6 +145,15 @@ TEST_CASE("an abbreviated set is resolved only by the same dots") {
   }));
 }
 
+TEST_CASE("a difference has the counters that only the first set has") {
+  CHECK(rc::check([] {
+    const Numbers a = arbitrary_numbers(), b = arbitrary_numbers();
+    const DotSet rest = set_of(a).without(set_of(b));
+    for (const std::uint64_t near : {0U, 65'520U, 131'060U})
+      for (std::uint64_t n = near; n < near + 60; ++n) RC_ASSERT(rest.contains(n) == (a.contains(n) && !b.contains(n)));
+  }));
+}
+
 TEST_CASE("an intersection has the counters of both sets") {
   CHECK(rc::check([] {
     const Numbers a = arbitrary_numbers(), b = arbitrary_numbers();
