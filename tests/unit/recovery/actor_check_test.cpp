@@ -92,6 +92,7 @@ TEST_CASE_FIXTURE(Starting, "actors that every other replica confirms are kept")
 
 TEST_CASE("a node of a linked cluster keeps its actors only after a clean stop for which a peer vouches") {
   ring::Policy policy;
+  policy.upgrade = ring::Upgrade::to_0_6;
   policy.sites.consumers.push_back({"west", ClusterId{7}});
   for (const bool unclean_stop : {false, true}) {
     for (const bool vouches : {false, true}) {
