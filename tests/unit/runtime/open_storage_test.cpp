@@ -102,7 +102,9 @@ TEST_CASE("a damaged log gives way to what can be read of it, and that is told")
   {
     std::fstream file(place.path() / "starling.log/segment-0000000001",
                       std::ios::in | std::ios::out | std::ios::binary);
-    file.seekp(10'000);
+    Bytes head(11'000, '\0');
+    file.read(head.data(), std::ssize(head));
+    file.seekp(static_cast<std::streamoff>(head.rfind(Bytes(100, 'x'))));  // a value, and not a frame's header
     file.put('?');
   }
   doubt_storage(settings);
