@@ -209,7 +209,7 @@ void ClusterRun::reunite() {
 
 Dump ClusterRun::recover() {
   Dump end = recovery_.run([this] {
-    if (config_.feed) feed_.verify(config_.recovery);
+    if (config_.feed) feed_.verify(config_.recovery, conditions_.clocks());
   });
   if (const auto ring = ring_of(world_)) result_.epoch = ring->epoch();
   report(recovery_.violations(), result_.violations);
@@ -225,7 +225,7 @@ void ClusterRun::verify() {
   collections_.verify(config_.recovery, plain_);
   atomics_.verify(config_.recovery);
   if (config_.http) fetches_.verify(conditions_.clocks());
-  if (config_.feed) feed_.verify(config_.recovery);
+  if (config_.feed) feed_.verify(config_.recovery, conditions_.clocks());
 }
 
 void ClusterRun::describe(Ending& ending, Queries& queries) {

@@ -17,13 +17,14 @@ constexpr Duration compare_every = 100ms;
 constexpr Duration ask_again = 100ms;
 
 /// A node with an empty directory takes over its place unasked. If it is lost too, an operator has to end that change.
+/// In the last stage the joiner is already active, and only its predecessor shows the change.
 bool has_lost_joiner(World& world) {
   const auto ring = newest_ring(world);
   std::set<NodeId> in_service;
   for (HostIndex host = 0; host < world.hosts(); ++host)
     if (world.in_service(host)) in_service.insert(world.host(host).id());
   return ring && std::ranges::any_of(ring->members(), [&](const ring::Member& member) {
-           return member.standing == ring::Standing::joining && !in_service.contains(member.id);
+           return member.standing != ring::Standing::active && !in_service.contains(member.id);
          });
 }
 
