@@ -192,5 +192,15 @@ TEST_CASE("feed: the checker rejects a falsified copy") {
   CHECK(scene.reader.compare(0) != "");
 }
 
+TEST_CASE("feed: wrong clocks excuse only the lack of a value that they can have expired") {
+  FeedScene scene;
+  scene.run(port::PutRequest{.key = FeedScene::numbered(0), .value = "v", .ttl_ms = 60'000});
+  const auto wrong_by = [](Duration error) { return Clocks{.faults = {{Exemption::wrong_clocks, {}, {}, error}}}; };
+  CHECK(scene.reader.compare(0, wrong_by(30s)) != "");
+  CHECK(scene.reader.compare(0, wrong_by(90s)) == "");
+  scene.fill(1, "lasting");
+  CHECK(scene.reader.compare(0, wrong_by(90s)) != "");
+}
+
 }  // namespace
 }  // namespace starling::sim

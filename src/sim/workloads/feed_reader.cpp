@@ -48,6 +48,14 @@ std::set<BytesView> unexpired_values(const auto& state, WallTime now) {
   return values;
 }
 
+/// Returns the latest time that wrong clocks may have shown without being outvoted.
+WallTime latest_shown(WallTime now, const Clocks& clocks) {
+  Duration error{};
+  for (const Clocks::Fault& fault : clocks.faults)
+    if (fault.kind == Exemption::wrong_clocks) error = std::max(error, fault.error);
+  return {now.unix_ms + error / 1ms};
+}
+
 }  // namespace
 
 void FeedReader::start(Instant until) {
@@ -106,7 +114,7 @@ bool FeedReader::apply(const std::optional<port::ClientReply>& reply, bool saves
   return !batch.more;
 }
 
-std::string FeedReader::compare(HostIndex host) {
+std::string FeedReader::compare(HostIndex host, const Clocks& clocks) {
   auto stored = scan_all_kinds(world_, host);
   const auto info = world_.ask(host, port::InfoRequest{});
   if (!stored || !info) return "the cluster cannot be scanned";
@@ -118,7 +126,10 @@ std::string FeedReader::compare(HostIndex host) {
     if (unsaved_.contains(key) && !world_.losses().empty()) continue;
     const port::KeyState state = copy.contains(key) ? copy.at(key) : port::KeyState{};
     const std::set<BytesView> copied = unexpired_values(state, now), found = unexpired_values(item, now);
-    if (copied != found || (!found.empty() && state.version != item.version))
+    if (copied != found && std::ranges::includes(found, copied) &&
+        std::ranges::includes(copied, unexpired_values(item, latest_shown(now, clocks))))
+      verdict_.coverage.excuse(feed_rule, Exemption::wrong_clocks);
+    else if (copied != found || (!found.empty() && state.version != item.version))
       return fmt::format("the copy of {}/{}/{} differs: it has {} values and version {}, the cluster {} and {}",
                          key.bucket(), key.collection(), key.key(), copied.size(), state.version, found.size(),
                          item.version);
@@ -126,7 +137,7 @@ std::string FeedReader::compare(HostIndex host) {
   return {};
 }
 
-void FeedReader::verify(Duration within) {
+void FeedReader::verify(Duration within, const Clocks& clocks) {
   constexpr Duration missing_replica_timeout = 35s;  // only then does a position with its writes expire
   is_verifying_ = true;
   const auto ring = ring_of(world_);
@@ -136,7 +147,8 @@ void FeedReader::verify(Duration within) {
   for (const Instant end = world_.now() + within + missing_replica_timeout; !fault.empty() && world_.now() < end;) {
     const HostIndex host = random_.below(world_.hosts());
     if (world_.host(host).ready() && ring->find(world_.host(host).id()) != nullptr)
-      fault = poll(host) ? compare(host) : "the reader does not catch up: " + last_error.value_or(Error{}).message;
+      fault =
+          poll(host) ? compare(host, clocks) : "the reader does not catch up: " + last_error.value_or(Error{}).message;
     world_.start_all();  // a node stops if a read finds damage
     world_.run_for(100ms);
   }

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "sim/check/clocks.hpp"
 #include "sim/check/violation.hpp"
 #include "sim/world/world.hpp"
 
@@ -23,12 +24,13 @@ class FeedReader {
 
   void start(Instant until);
   /// Judges the copy, unless the cluster's upgrade is unfinished.
-  void verify(Duration within);
+  void verify(Duration within, const Clocks& clocks = {});
 
   /// Makes one request that does not wait, and applies it. Returns whether the reader has caught up.
   bool poll(HostIndex host, bool saves_position = true);
-  /// Returns how the copy differs from the cluster; empty if they are equal.
-  std::string compare(HostIndex host);
+  /// Returns how the copy differs from the cluster; empty if they are equal. It may lack a value that wrong clocks
+  /// have expired early, and that shows again without a write since they were corrected.
+  std::string compare(HostIndex host, const Clocks& clocks = {});
 
   port::FeedRequest request;  ///< the next one
   std::map<ring::Key, port::KeyState> copy;
