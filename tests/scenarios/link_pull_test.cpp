@@ -325,6 +325,17 @@ TEST_CASE_FIXTURE(PullScene, "a source answers every damaged request, and goes o
   CHECK(wait({0, 1}));
 }
 
+// A pass reads one replica, so the sink adopts the lost row's dot without its value.
+TEST_CASE("a row that one replica of the source has lost still crosses" * doctest::should_fail()) {
+  PullScene scene(1);
+  scene.fill(0, 3, 10);
+  scene.run_for(2s);
+  for (HostIndex host = 0; host < 3; ++host)
+    ensure(scene.world(0).host(host).disk().lose_row(scene.named(host)), "the disk is idle");
+  ensure(scene.link({0, 1}) && scene.wait({0, 1}), "the link catches up");
+  for (std::size_t key = 0; key < 3; ++key) CHECK(scene.values(1, scene.named(key)).size() == 1);
+}
+
 TEST_CASE("clusters that cannot be linked are refused with the reason, and stay unchanged") {
   PullScene scene(1);
   scene.add_site(scene.site_with(2));
