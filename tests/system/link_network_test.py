@@ -1,6 +1,7 @@
 """Links between real sites find their way: through load balancers, past lost machines, and with new logins."""
 
 import os
+import re
 
 import harness
 import sites_harness
@@ -60,15 +61,16 @@ class LinkNetwork(sites_harness.SitesTest):
 
     def test_a_login_is_wrong_revoked_and_replaced(self):
         west, east = self.sites(size=1)
-        for login, cause in (([], "login"), (["--link-login", east.admin.path], "cannot log in"),
+        for login, cause in (([], "--link-login"), (["--link-login", east.admin.path], "cannot log in"),
                              (["--link-login", west.user.path], "link")):
             refused = east.kvcli("link", "add", "west", west.link_address(), *login, code=None)
             self.assertNotEqual(refused.returncode, 0)
             self.assertIn(cause, refused.stderr)
+            self.assertNotIn("--login", refused.stderr)
         east.link_from(west)
         self.expect_flow(west, east)
         west.kvcli("user", "remove", west.await_link("to", "running")["user"])
-        east.await_link("from", "down", "refused")
+        self.wait_until(lambda: "link set NAME --link-login" in east.await_link("from", "refused")["problem"])
         (west.directory / "east.login").unlink()
         east.kvcli("link", "set", "west", *west.link_login(east))
         self.expect_flow(west, east)
@@ -77,10 +79,13 @@ class LinkNetwork(sites_harness.SitesTest):
         west, east = self.sites(size=1, secured=False)
         other = self.site("other", size=1, secured=False)
         other.put("foreign", "value")
+        http = west.members[0].settings["listen.http"]
+        self.assertIn("client port", east.kvcli("link", "add", "west", http, code=5).stderr)
         east.link_from(west)
         with west.relay.cut():
             west.relay.nodes = other.members
-        self.wait_until(lambda: "belongs to cluster" in east.kvcli("link", "list", code=None).stdout, "east tells why")
+        self.wait_until(lambda: re.search("belongs to cluster.*link set", east.kvcli("link", "list", code=None).stdout),
+                        "east gives the cause and the remedy")
         with west.relay.cut():
             west.relay.nodes = west.members
         self.expect_flow(west, east)

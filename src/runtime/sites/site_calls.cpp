@@ -41,7 +41,7 @@ Result<SiteClient::Site> site_at(const port::SiteEndpoint& endpoint, Random& ran
   random.shuffle(std::span(*given));
   random.shuffle(std::span(*members));
   return SiteClient::Site{*std::move(given), *std::move(members), *std::move(credentials),
-                          endpoint.cluster ? to_string(endpoint.cluster) : ""};
+                          endpoint.cluster ? to_string(endpoint.cluster) : "", !endpoint.login.empty()};
 }
 
 }  // namespace

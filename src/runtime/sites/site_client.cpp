@@ -31,6 +31,18 @@ Result<Bytes> payload_of(const client::Connection::Answer& answer) {
   return payload;
 }
 
+/// Returns the advice for a site at which no node can be asked. Only `link add` does not know the site's cluster.
+std::string remedy_for(ErrorCode code, const SiteClient::Site& site) {
+  if (code == ErrorCode::wrong_cluster)
+    return "correct the address with 'kvcli link set', or if the site is a new cluster, remove the link and add it "
+           "again";
+  if (code == ErrorCode::unauthenticated)
+    return fmt::format("a secured site needs the current login of a user with the role link: give it with {}",
+                       site.cluster.empty() ? "--link-login FILE" : "'kvcli link set NAME --link-login FILE'");
+  return fmt::format("every node here must reach its client port ({} by default), not that for HTTP or Redis",
+                     standard_client_port);
+}
+
 }  // namespace
 
 SiteClient::SiteClient(client::Loop& loop, EventSink& sink, Site site, Duration timeout)
@@ -147,6 +159,7 @@ Error SiteClient::unreachable_error() const {
     const client::Endpoint& endpoint = *path.endpoint;
     std::string cause = endpoint.failed() ? endpoint.why() : "no answer yet";
     if (endpoint.refused()) code = ErrorCode::unauthenticated;
+    if (endpoint.refused() && !site_.has_login) cause = "the link has no login";
     if (is_of_other_cluster(endpoint)) {
       code = ErrorCode::wrong_cluster;
       cause = fmt::format("it belongs to cluster {}, not to {}", endpoint.cluster_id(), site_.cluster);
@@ -155,7 +168,7 @@ Error SiteClient::unreachable_error() const {
   }
   std::ranges::sort(causes);  // so that all nodes report the same
   const char* fault = code == ErrorCode::unauthenticated ? "cannot log in at" : "cannot reach the other site at";
-  return {code, fmt::format("{} {}", fault, fmt::join(causes, ", "))};
+  return {code, fmt::format("{} {}; {}", fault, fmt::join(causes, ", "), remedy_for(code, site_))};
 }
 
 SiteClient::Calls::iterator SiteClient::finish(Calls::iterator call, Result<Bytes> payload) {

@@ -25,6 +25,7 @@ class SiteClient final : private client::Endpoint::Listener {
     std::vector<HostPort> members;
     client::Credentials credentials;
     std::string cluster;  ///< its id; empty: any
+    bool has_login{};
   };
 
   SiteClient(client::Loop& loop, EventSink& sink, Site site, Duration timeout);
@@ -63,7 +64,7 @@ class SiteClient final : private client::Endpoint::Listener {
   void send_waiting_calls();
   /// Fails if the call has waited in vain, for a connection or for its answer.
   Result<> check_progress(const Call& call, Instant now) const;
-  /// Returns why no node can be asked, with the cause at each given address.
+  /// Returns why no node can be asked, with the cause at each given address, and a remedy.
   Error unreachable_error() const;
   /// Returns the next call.
   Calls::iterator finish(Calls::iterator call, Result<Bytes> payload);
