@@ -24,7 +24,7 @@ bool is_taken(const Sites& sites, std::string_view name) {
 
 Result<> name_in_use(std::string_view name) {
   return fail(ErrorCode::invalid, fmt::format("the name '{0}' belongs to another site or consumer: choose another, or "
-                                              "run 'kvcli link remove {0}' first",
+                                              "run 'kvcli link remove {0}' or 'kvcli feed remove {0}' first",
                                               name));
 }
 
@@ -121,6 +121,11 @@ Result<> edit_sites(Sites& sites, const SitesChange& change) {
     case Kind::lift: return set_suspension(sites, change);
     case Kind::remove: break;
   }
+  const Consumer* named = sites.find_consumer(change.name);
+  if (named != nullptr && !named->is_site() && change.scope != SitesChange::Scope::reader)
+    return fail(
+        ErrorCode::invalid,
+        fmt::format("'{0}' is a consumer of the feed, not a site: 'kvcli feed remove {0}' removes it", change.name));
   const auto is_selected = [&](const auto& entry) { return selects(change, entry); };
   std::erase_if(sites.links, is_selected);
   std::erase_if(sites.consumers, is_selected);

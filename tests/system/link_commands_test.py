@@ -16,7 +16,7 @@ class LinkCommands(sites_harness.SitesTest):
         east.link_from(west)
         east.wait()
         east.await_link("from", "running")
-        self.assertRegex(east.kvcli("link", "list").stdout, r"(?s)west +from +running.*all buckets +west")
+        self.assertRegex(east.kvcli("link", "list").stdout, r"(?s)west +from +running.* \d+(\.\d)? s .*all buckets +west")
         self.assertIn("All 2 keys are equal", east.kvcli("link", "verify").stdout)
         self.assertIn("the link from 'west' was added", east.kvcli("cluster", "events").stdout)
 
@@ -30,11 +30,15 @@ class LinkCommands(sites_harness.SitesTest):
         east.wait()
 
         east.kvcli("item", "put", "chat", "1", "only here")
-        self.assertRegex(east.kvcli("link", "verify", code=1).stdout, "chat +1 +plain +only here")
-        self.assertIn("No write was lost", east.kvcli("link", "promote", "locks").stdout)
+        east.kvcli("delete", "key")
+        differences = east.kvcli("link", "verify", code=1).stdout
+        self.assertRegex(differences, "chat +1 +plain +only here")
+        self.assertRegex(differences, "(?s)key +plain +only there.*write it again at west")
+        self.assertRegex(east.kvcli("link", "promote", "locks").stdout, "(?s)No write was lost.*locks +here")
         self.assertIn("NOT_HOME", east.kvcli("atomic", "add", "visits", code=1).stderr)
         east.kvcli("link", "remove", "west", "--direction", "to", code=3)
-        self.assertIn("writes all its atomic keys", east.kvcli("link", "remove", "west").stdout)
+        self.assertRegex(east.kvcli("link", "remove", "west", "--direction", "from").stdout,
+                         "with --direction to.*writes all its atomic keys")
         self.assertEqual(east.kvcli("atomic", "add", "visits").stdout.strip(), "2")
 
     def test_the_audit_log_names_a_reader_once_and_nothing_shows_the_login(self):
@@ -42,7 +46,8 @@ class LinkCommands(sites_harness.SitesTest):
         west, east = self.sites(size=1, **{"security.audit_log": str(audit), "log.level": "debug"})
         login = self.root / "east.login"
         west.kvcli("user", "add", "east", "--role", "link", "-o", login)
-        east.kvcli("link", "add", "west", west.link_address(), "--link-login", login)
+        added = east.kvcli("link", "add", "west", west.link_address(), "--link-login", login)
+        self.assertRegex(added.stdout, "all buckets +west")
         east.wait()
         west.kvcli("feed", "read", "--once")
         entries = [json.loads(line) for line in audit.read_text().splitlines()]
@@ -73,6 +78,7 @@ class LinkCommands(sites_harness.SitesTest):
             ("link wait ''", 2, "it is empty"),
             ("link verify ''", 2, "it is empty"),
             ("feed add index --user nobody", 3, "kvcli user list"),
+            ("link remove search", 1, "kvcli feed remove search"),
             ("feed remove index", 3, "kvcli feed list"),
         ]:
             with self.subTest(command):

@@ -31,6 +31,8 @@ ExitCode list_links(Session& session, api::Client& client);
 ExitCode list_consumers(Session& session, api::Client& client);
 /// Prints the table of links and consumers, which must not be empty.
 void print_links(const std::vector<api::LinkStatus>& links);
+/// Prints an empty line and the table of homes, if there are any.
+void print_homes(const std::vector<api::HomeStatus>& homes);
 
 /// Reports a failure without the usual advice, which is about this cluster's keys and kvcli's own login.
 ExitCode report_link_error(const api::Error& error);

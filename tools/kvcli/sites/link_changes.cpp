@@ -37,6 +37,14 @@ ExitCode print_link_result(const Session& session, const auto& result, std::stri
   return ExitCode::ok;
 }
 
+/// Also shows where the homes are after the command.
+ExitCode print_with_homes(const Session& session, api::Client& client, const auto& result, std::string_view summary) {
+  print_link_result(session, result, summary);
+  if (session.settings.format == Format::json) return ExitCode::ok;
+  if (const auto status = client.status()) print_homes(status->homes);
+  return ExitCode::ok;
+}
+
 ExitCode print_link_change(const Session& session, const api::Result<api::PolicyReport>& done,
                            std::string_view summary) {
   if (!done) return report_policy_error(done.error(), "kvcli link list");
@@ -64,9 +72,9 @@ ExitCode add_link(Session& session, api::Client& client, const LinkArguments& ar
   if (!source) return report_usage("--link-login: " + source.error().message);
   const auto added = api::Links(client).add(arguments.name, *source, arguments.home);
   if (!added) return report_link_error(added.error());
-  return print_link_result(session, *added,
-                           fmt::format("This cluster {} pulls from {}, which knows it as {}.",
-                                       added->changed ? "now" : "already", arguments.name, added->consumer));
+  return print_with_homes(session, client, *added,
+                          fmt::format("This cluster {} pulls from {}, which knows it as {}.",
+                                      added->changed ? "now" : "already", arguments.name, added->consumer));
 }
 
 ExitCode set_link(Session& session, api::Client& client, const LinkArguments& arguments) {
@@ -97,7 +105,10 @@ ExitCode remove_link(Session& session, api::Client& client, const LinkArguments&
     return report(
         {.code = api::ErrorCode::not_found,
          .message = fmt::format("there is no such link with '{}'; 'kvcli link list' shows them", arguments.name)});
-  std::string summary = fmt::format("Removed here. If {} still runs, remove the link there too.", arguments.name);
+  std::string summary = fmt::format("Removed here. If {} still runs, remove the link there too", arguments.name);
+  if (!arguments.direction.empty())
+    summary += arguments.direction == "from" ? ", with --direction to" : ", with --direction from";
+  summary += ".";
   if (done && had_copies && !has_home_elsewhere(client))
     summary +=
         " This cluster now writes all its atomic keys itself. Their former home does so too, so the two can grant "
@@ -115,8 +126,8 @@ ExitCode promote_site(Session& session, api::Client& client, const LinkArguments
   const auto promoted = api::Links(client).promote(options);
   if (!promoted) return report_link_error(promoted.error());
   if (!promoted->changed) return print_link_result(session, *promoted, "This site was the home already.");
-  return print_link_result(
-      session, *promoted,
+  return print_with_homes(
+      session, client, *promoted,
       promoted->forced ? "This site is now the home, by force." : "This site is now the home. No write was lost.");
 }
 

@@ -49,6 +49,9 @@ void print_differences(const api::LinkComparison& total, bool repairs) {
   print_line(repairs
                  ? "Their partitions are resyncing: run 'kvcli link wait', and verify again."
                  : "Writes made here reach that site only if it has a link too. Otherwise, --repair starts a resync.");
+  if (std::ranges::count(total.differences, std::string_view("only_there"), &api::LinkDifference::kind) > 0)
+    print_line(fmt::format("No resync brings back a key that was deleted or has expired here: write it again at {}.",
+                           total.name));
 }
 
 }  // namespace

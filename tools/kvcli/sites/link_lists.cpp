@@ -15,7 +15,8 @@ namespace {
 
 std::string link_lag_text(const api::LinkStatus& link) {
   if (!link.lag) return "unknown";
-  const std::string time = *link.lag < 10s ? fmt::format("{:.1f} s", *link.lag / 1.0s) : in_words(*link.lag);
+  const std::chrono::duration<double> seconds = *link.lag;
+  const std::string time = *link.lag < 10s ? fmt::format("{:.1f} s", seconds.count()) : in_words(*link.lag);
   return link.partitions_behind + link.partitions_unreported > 0 ? "at least " + time : time;
 }
 
@@ -23,16 +24,6 @@ std::string link_lag_text(const api::LinkStatus& link) {
 std::string link_backlog_text(const api::LinkStatus& link) {
   const bool is_informed = link.direction != "from" && link.partitions_behind + link.partitions_unreported == 0;
   return link.lag_bytes > 0 || link.state == "running" || is_informed ? bytes_in_words(link.lag_bytes) : "unknown";
-}
-
-void print_homes(const std::vector<api::HomeStatus>& homes) {
-  Table table({"ATOMIC KEYS OF", "HOME"});
-  for (const api::HomeStatus& home : homes) {
-    const std::string buckets = home.bucket.value_or(homes.size() == 1 ? "all buckets" : "other buckets");
-    table.add({buckets.empty() ? "''" : buckets, home.site + (home.moving ? " (moving)" : "")});
-  }
-  print_line("");
-  table.print();
 }
 
 ExitCode print_link_list(const Session& session, const api::Status& status, std::string_view if_none) {
@@ -44,7 +35,7 @@ ExitCode print_link_list(const Session& session, const api::Status& status, std:
     print_links(status.links);
     for (const api::LinkStatus& link : status.links)
       if (!link.problem.empty()) print_line(fmt::format("! {}: {}", link.name, link.problem));
-    if (!status.homes.empty()) print_homes(status.homes);
+    print_homes(status.homes);
   }
   return ExitCode::ok;
 }
@@ -59,6 +50,17 @@ void print_links(const std::vector<api::LinkStatus>& links) {
     table.add({link.name, link.direction, state, link_lag_text(link), link_backlog_text(link),
                fmt::format("{}", fmt::join(link.addresses, ","))});
   }
+  table.print();
+}
+
+void print_homes(const std::vector<api::HomeStatus>& homes) {
+  if (homes.empty()) return;
+  Table table({"ATOMIC KEYS OF", "HOME"});
+  for (const api::HomeStatus& home : homes) {
+    const std::string buckets = home.bucket.value_or(homes.size() == 1 ? "all buckets" : "other buckets");
+    table.add({buckets.empty() ? "''" : buckets, home.site + (home.moving ? " (moving)" : "")});
+  }
+  print_line("");
   table.print();
 }
 
