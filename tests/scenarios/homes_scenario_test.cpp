@@ -133,6 +133,16 @@ TEST_CASE_FIXTURE(HomesScene, "a forced promotion states the loss, and the forme
   CHECK(write(0, key("lock")) > token);
 }
 
+TEST_CASE_FIXTURE(HomesScene, "a former home asks the other site before it claims to be the home already") {
+  link_all();
+  isolate(0);
+  succeeded(promote(1, {.all = true, .force = true}));
+  CHECK(succeeded(promote(0)).warnings.size() == 1);
+  mend_all();
+  CHECK(succeeded(promote(0)).changed);
+  CHECK(refuses(1));
+}
+
 TEST_CASE_FIXTURE(HomesScene, "an interrupted promotion can be cancelled or finished") {
   wan().round_trip = 160ms;
   link_all();
@@ -289,6 +299,18 @@ TEST_CASE("a first copy loads few partitions at a time") {
   scene.run_for(60s);
 }
 
+TEST_CASE_FIXTURE(HomesScene, "verify does not take a busy key for crossing while its link is suspended") {
+  wan().round_trip = 160ms;
+  link_all();
+  change(1, ring::SitesChange::Kind::pause, 0);
+  run_for(3s);
+  std::optional<Result<port::ClientReply>> verified;
+  ask(1, port::LinkVerifyRequest{}, [&](auto reply) { verified = std::move(reply); });
+  for (int n = 0; !verified; ++n, run_for(10ms)) write(0, key("busy"), std::to_string(n));
+  REQUIRE_FALSE(*verified);
+  CHECK_MESSAGE(verified->error().message.contains("kvcli link resume"), verified->error().message);
+}
+
 TEST_CASE("three sites keep their own buckets, and follow a move between two of them") {
   HomesScene scene(3);
   const auto key_of = [](SiteIndex site) { return HomesScene::key("k", Wan::name_of(site)); };
@@ -306,6 +328,7 @@ TEST_CASE("a new link replaces atomic keys only by the operator's choice") {
   constexpr ClusterId sink{3}, source{2}, third{1};
   const sites::homes::Claims at_sink{sink, {{5}}, {"both", "sink"}}, at_source{source, {}, {"both", "source"}};
   CHECK(choose_homes(at_sink, at_source, {}, "west").error().message.contains("bucket 'both'"));
+  CHECK(choose_homes(at_sink, {source}, {}, "west").value().of("empty").site == sink);
   for (const ClusterId chosen : {sink, source}) {
     const ring::Homes homes = choose_homes(at_sink, at_source, chosen, "west").value();
     CHECK(homes.of("both").site == chosen);

@@ -99,6 +99,14 @@ Result<ring::Link> link_to_verify(const std::string& name, const ring::Sites& si
   return no_such_link(name);
 }
 
+/// Returns why a link does not deliver, unless it works or only lags.
+std::optional<Error> fault_in(const Result<port::LinkWaitReply>& waited) {
+  if (!waited) return waited.error();
+  for (const port::LinkWaitReply::Pending& pending : waited->pending)
+    if (!pending.problem.empty()) return Error{ErrorCode::unavailable, pending.problem};
+  return std::nullopt;
+}
+
 class Verifier : public std::enable_shared_from_this<Verifier> {
  public:
   Verifier(feed::Runner& runner, ring::Link link, bool repairs, feed::Callback<port::LinkVerifyReply> then)
@@ -131,6 +139,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
 
   void await_delivery(const Bytes& cursor, Instant ends_at) {
     const auto on_waited = [self = shared_from_this(), ends_at](const Result<port::LinkWaitReply>& waited) {
+      self->link_fault_ = fault_in(waited);
       if (!waited || waited->pending.empty() || self->runner_.now() >= ends_at) return self->recheck();
       self->await_delivery(waited->cursor, ends_at);
     };
@@ -155,6 +164,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
   }
 
   void finish() {
+    if (suspects_.empty() && link_fault_) return give_up(*link_fault_);  // the keys that have changed are not crossing
     reply_.differing = suspects_.size();
     for (const auto& [key, both] : suspects_)
       if (reply_.differences.size() < named_differences_max) reply_.differences.push_back({key, both.kind()});
@@ -189,7 +199,8 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
   port::LinkVerifyReply reply_;
   feed::Callback<port::LinkVerifyReply> then_;
   ComparedKeys suspects_;
-  ComparedKeys unchanged_;  ///< the suspects that the present round has confirmed
+  ComparedKeys unchanged_;           ///< the suspects that the present round has confirmed
+  std::optional<Error> link_fault_;  ///< of the last wait
   int rounds_{};
 };
 

@@ -155,6 +155,10 @@ std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
                      time.ago(copied_ms) / 1000 + 1);
 }
 
+Source source_of(const ring::Link& link) {
+  return {link.name, link.cluster, {link.addresses, link.login, link.members}};
+}
+
 class Promotion : public std::enable_shared_from_this<Promotion> {
  public:
   Promotion(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then)
@@ -181,6 +185,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   /// Takes over from the next site, or answers.
   void advance() {
     const std::optional<ClusterId> site = next_site();
+    if (!site && !reply_.changed && asked_links_ < sites().links.size()) return confirm(sites().links[asked_links_++]);
     if (!site) return then_(std::move(reply_));
     reply_.changed = true;
     if (site == runner_.ring().cluster()) return take(*site);  // cancels a move
@@ -197,10 +202,21 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
                         sites().name_of(*site)));
       adopt({*std::move(homes)});
     };
-    const Source home{link->name, link->cluster, {link->addresses, link->login, link->members}};
     // The rest of the time is for stating the loss, or for taking over.
     const Duration timeout = std::max(deadline_ - runner_.now(), Duration()) * (request_.force ? 1 : 3) / 4;
-    std::make_shared<Handover>(runner_, home, request_.buckets, on_handed_over)->start(timeout);
+    std::make_shared<Handover>(runner_, source_of(*link), request_.buckets, on_handed_over)->start(timeout);
+  }
+
+  /// This site may seem to be the home only because it has not heard of a forced promotion.
+  void confirm(const ring::Link& link) {
+    const auto on_homes = [this, self = shared_from_this(), name = link.name](const Result<SourceHomes>& theirs) {
+      if (theirs && ring::merged(sites().homes, theirs->homes) != sites().homes) return adopt({theirs->homes});
+      if (!theirs)
+        reply_.warnings.push_back(fmt::format("Site {} cannot be asked whether it has taken over by force: {}.", name,
+                                              theirs.error().message));
+      advance();
+    };
+    call_homes(runner_, source_of(link), {}, on_homes);
   }
 
   const ring::Sites& sites() const { return runner_.ring().policy().sites; }
@@ -263,6 +279,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   feed::Callback<port::PromoteReply> then_;
   Instant deadline_ = runner_.now() + request_.timeout.value_or(promotion_timeout);
   port::PromoteReply reply_;
+  std::size_t asked_links_{};
 };
 
 bool knows_site(const ring::Sites& sites, const std::string& name) {
