@@ -16,7 +16,8 @@ class LinkCommands(sites_harness.SitesTest):
         east.link_from(west)
         east.wait()
         east.await_link("from", "running")
-        self.assertRegex(east.kvcli("link", "list").stdout, r"(?s)west +from +running.* \d+(\.\d)? s .*all buckets +west")
+        self.assertRegex(east.kvcli("link", "list").stdout,
+                         r"(?s)west +from +running.* \d+(\.\d)? s .*all buckets +west")
         self.assertIn("All 2 keys are equal", east.kvcli("link", "verify").stdout)
         self.assertIn("the link from 'west' was added", east.kvcli("cluster", "events").stdout)
 
