@@ -101,6 +101,8 @@ class Sweep final : public Task::State {
     if (entry_.in_use() && mode_ == Mode::urgent && !older_than(upload_.begun, upload_lifetime)) return count();
     // The mark refuses new commits, and the grace period outlasts those that have not seen it.
     if (entry_.in_use() || entry_.unused == Entry::aborted) return mark(now_, [this] { count(); });
+    // This clock may be ahead of the holder's, who must learn that its lease has ended before any chunk goes.
+    if (entry_.restoring && !entry_.leased(now_)) return mark(now_, [this] { count(); });
     if (older_than(entry_.unused, sweep_grace)) return delete_upload();
     count();
   }

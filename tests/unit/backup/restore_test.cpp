@@ -278,6 +278,22 @@ TEST_CASE("a restore that stalls within a value survives for hours, and fails cl
   }
 }
 
+TEST_CASE("a sweep whose clock is days ahead never breaks the value of a running restore") {
+  bool finished = false;
+  for (std::size_t steps = 0; !finished; ++steps) {
+    CAPTURE(steps);
+    Replaced scene;
+    Restore restore(scene.store, scene.saved, RestoreMode::replace);
+    REQUIRE_FALSE(restore.actor.run(9));
+    Actor sweeper(scene.store);
+    start(sweeper, "uploads.sweep", op::Sweep{WallTime{scene.store.now.unix_ms + 72h / 1ms}});
+    finished = sweeper.run(steps);
+    const bool restored = restore.finish();
+    sweeper.run();
+    CHECK(values(scene.store) == Values{restored ? first_cut : "small"});
+  }
+}
+
 TEST_CASE("concurrent restores leave the value readable") {
   bool finished = false;
   for (std::size_t steps = 0; !finished; ++steps) {
