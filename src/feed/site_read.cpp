@@ -122,11 +122,13 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
 
   void on_read(NodeId replica, const std::vector<PartitionId>& share, Result<wire::ReplicaReadReply> reply) {
     --unanswered_;
-    if (reply) record(replica, *std::move(reply));
+    if (reply)
+      record(replica, *std::move(reply));
+    else
+      for (const PartitionId id : share) partitions_.at(id).fail(reply.error());
     std::vector<PartitionId> failed;
     for (const PartitionId id : share) {
-      Partition& partition = partitions_.at(id);
-      if (!reply) partition.fail(reply.error());
+      const Partition& partition = partitions_.at(id);
       if (partition.page && partition.page->error)
         failed.push_back(id);
       else if (partition.page && partition.page->held)

@@ -69,7 +69,7 @@ Result<> add_link(Sites& sites, const SitesChange& change) {
 std::string name_for_sink(const Sites& sites, const SitesChange& change) {
   if (sites.find_link(change.cluster) != nullptr || sites.find_consumer(change.cluster) != nullptr)
     return sites.name_of(change.cluster);
-  const std::string by_id = "site-" + to_hex(change.cluster.value);
+  std::string by_id = "site-" + to_hex(change.cluster.value);
   for (const std::string& name : {change.name, by_id.substr(0, 9)})
     if (check_site_name(name) && !is_taken(sites, name)) return name;
   return by_id;

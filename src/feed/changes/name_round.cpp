@@ -58,9 +58,9 @@ struct NameCollector {
         names.rings_differ |= found.error->code == ErrorCode::stale_ring;
       } else if (auto answer = checked_names(node, std::move(found), names.search, ring)) {
         names.held.join(answer->seen);
-        names.answers.insert(
-            std::ranges::upper_bound(names.answers, answer->lacks_deletes, {}, &ReplicaNames::lacks_deletes),
-            *std::move(answer));
+        const auto place =
+            std::ranges::upper_bound(names.answers, answer->lacks_deletes, {}, &ReplicaNames::lacks_deletes);
+        names.answers.insert(place, *std::move(answer));
       }
     }
   }
