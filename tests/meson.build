@@ -23,7 +23,7 @@ test_main = declare_dependency(dependencies: [optimised_test_main, unoptimised])
 # kvnode on the simulator's core, for testing kvchaos. It takes objects, because libraries would bring the product's core.
 node_objects = []
 foreach target : [kvnode, runtime_lib, runtime_settings_lib, packets_lib, socket_calls_lib, security_lib,
-    os_lib, storage_conversion_lib]
+    os_lib, storage_conversion_lib, site_calls_lib, client_lib]
   node_objects += target.extract_all_objects(recursive: false)
 endforeach
 kvnode_planted = executable('kvnode-planted', 'support/plant_from_environment.cpp', '../src/sim/mutants.cpp',
