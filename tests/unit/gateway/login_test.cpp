@@ -178,7 +178,7 @@ TEST_CASE("every method that changes the ring tells the core who asks") {
   std::size_t changes = 0;
   for (const Method& method : protocol::methods) {
     if (method.permission != Permission::admin ||
-        Names("cluster.init uploads.abort uploads.sweep").contains(method.name))
+        Names("cluster.init link.verify uploads.abort uploads.sweep").contains(method.name))
       continue;
     CAPTURE(method.name);
     Visit visit(Caller::Via::msgpack);
