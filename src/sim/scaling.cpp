@@ -154,11 +154,12 @@ class Scaling {
   }
 
   void verify() {
-    // These nodes have the default interval of anti-entropy, which mends what a crash has kept from a third replica.
+    // These nodes have the default interval of anti-entropy, which mends what a crash has kept from a third replica,
+    // and reaps the tombstones.
     const Duration within = config_.recovery + world_.config().node.repair.interval;
     Recovery recovery(world_, clients_, history_, {keys, within, Convergence::by_itself});
     Dump end = recovery.run();
-    if (recovery.violations().empty()) atomics_.verify(config_.recovery);
+    if (recovery.violations().empty()) atomics_.verify(within);
     atomics_.check({});
     ledger_.annotate(history_);
     deliveries_.annotate(history_);
