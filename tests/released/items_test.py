@@ -36,7 +36,7 @@ class Items(two_releases.TwoReleases):
             for release in RELEASED, TODAY:
                 self.assertEqual(self.kvcli(release, node, *resume), "b\t2\n")
         forget_item(node, "c", "a")
-        cause = "must start again, because items may have been deleted"
+        cause = "must start again, because there may have been deletes"
         self.assertIn(cause, self.run_kvcli(RELEASED, node, *resume, code=1).stderr)
         self.assertIn(cause, self.run_library(node, f"next(items.watch(position=base64.b64decode('{position}')))"))
 
