@@ -88,3 +88,8 @@ TEST_CASE("every other planted bug is caught by a history that leads up to it") 
   for (const Mutant& mutant : mutants())
     if (mutant.needs_history) SUBCASE(std::string(mutant.name).c_str()) live_through_history(mutant);
 }
+
+// A known fault: with some seeds, too many atomic reads time out instead of being refused. The goodput holds.
+TEST_CASE("small reads beyond the links' rate are refused early with any seed" * doctest::should_fail()) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) REQUIRE(small_reads(seed).empty());
+}

@@ -64,5 +64,6 @@ std::vector<Violation> overwrite_at_long_frozen_node();
 std::vector<Violation> retry_after_all_restarted();
 std::vector<Violation> expiring_put_at_frozen_replica();
 std::vector<Violation> overwrite_in_delayed_connection();
+std::vector<Violation> small_reads(std::uint64_t seed);
 
 }  // namespace starling::sim

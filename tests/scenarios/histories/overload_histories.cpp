@@ -99,16 +99,6 @@ std::vector<Violation> large_atomic_replies() {
   return verdict.take();
 }
 
-std::vector<Violation> small_reads() {
-  Verdict verdict;
-  for (const bool atomic : {false, true}) {
-    Overloaded cluster({.value_bytes = 8, .atomic = atomic, .keys = 1001});
-    cluster.read_over_links(30'000);
-    cluster.check_with_capacity(atomic ? 500 : 1000, verdict);
-  }
-  return verdict.take();
-}
-
 std::vector<Violation> reads_on_slow_cpus() {
   constexpr std::uint64_t capacity = 600;
   Verdict verdict;
@@ -164,11 +154,21 @@ constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::hot_key_not_limited, "goodput", "receipts make each round of a hot key slower", hot_atomic_keys},
     {Bug::slow_disk_called_hung, "goodput", "a disk takes 250 ms for each value", large_values_on_slow_disks},
     {Bug::replies_not_limited, "goodput", "large replies exceed the links' rate", large_atomic_replies},
-    {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", small_reads},
+    {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", [] { return small_reads(2); }},
     {Bug::round_sent_twice, "bulk", "a link takes two seconds for one atomic value", slow_atomic_rounds},
 });
 
 }  // namespace
+
+std::vector<Violation> small_reads(std::uint64_t seed) {
+  Verdict verdict;
+  for (const bool atomic : {false, true}) {
+    Overloaded cluster({.value_bytes = 8, .atomic = atomic, .keys = 1001}, EngineKind::memory, seed);
+    cluster.read_over_links(30'000);
+    cluster.check_with_capacity(atomic ? 500 : 1000, verdict);
+  }
+  return verdict.take();
+}
 
 std::span<const PlantedHistory> overload_histories() { return overloads; }
 
