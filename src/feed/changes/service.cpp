@@ -239,8 +239,8 @@ void Service::on_stop() {
 
 void Service::confirm(const std::string& consumer, const Position& position, std::uint64_t delivered_ms) {
   std::vector<wire::Confirmation> confirmations;
-  for (PartitionId id; id.value < position.partitions.size(); ++id.value)
-    confirmations.push_back({id, position.partitions[id.value].covered, delivered_ms});
+  for (std::size_t i = 0; i < position.partitions.size(); ++i)
+    confirmations.push_back({PartitionId{static_cast<std::uint16_t>(i)}, position.partitions[i].covered, delivered_ms});
   const bool is_first = unsent_.insert_or_assign(consumer, std::move(confirmations)).second;
   if (is_first) send_confirmations(consumer);
 }

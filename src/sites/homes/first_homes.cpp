@@ -32,8 +32,8 @@ void list_stored_buckets(feed::Runner& runner, const OnBuckets& then) {
 
 void list_atomic_buckets(feed::Runner& runner, const OnBuckets& then) {
   ask_members(runner, wire::AtomicBuckets{}, [&runner, then](const auto& replies) {
-    for (PartitionId partition; partition.value < runner.ring().partitions(); ++partition.value) {
-      const auto replicas = runner.ring().preference_list(partition);
+    for (std::uint32_t partition = 0; partition < runner.ring().partitions(); ++partition) {
+      const auto replicas = runner.ring().preference_list({static_cast<std::uint16_t>(partition)});
       if (2 * std::ranges::count_if(replicas, [&](NodeId node) { return replies.contains(node); }) <=
           std::ssize(replicas))
         return then(fail(ErrorCode::unavailable,
