@@ -209,6 +209,7 @@ enum class Bug : std::uint8_t {
   tombstones_not_sent,
   offer_adopted_early,
   offer_unverifies,
+  lost_row_offered,
   delivered_early,
   reaped_before_confirmed,
   expired_before_delivered,

@@ -42,7 +42,7 @@ wire::PartitionPage page_for_sink(storage::ChangedRows found, wire::ReplicaBoot 
                            .assumed = std::move(found.assumed),
                            .relayed = std::move(found.relayed),
                            .reaped = std::move(found.reaped),
-                           .held = std::move(found.held),
+                           .held = found.resync ? std::optional(causal::Seen()) : std::nullopt,
                            .bytes_left = found.bytes_left};
   for (storage::UnseenRow& row : found.rows) {
     if (row.object.size() > wire::object_bytes_max) return {found.partition, too_large_to_cross(row)};
@@ -136,6 +136,7 @@ void Replica::on_read(NodeId, wire::ReplicaRead request, Callback<wire::ReplicaR
                              "a linked site has writes of this node that it has lost: run 'kvcli link verify' there");
       const Pass& pass = passes.at(found.partition);
       const auto boot = pass.begins && found.complete_to.bytes.empty() ? wire::ReplicaBoot() : pass.boot;
+      if (found.held) reply.held.push_back({found.partition, *std::move(found.held)});
       reply.found.pages.push_back(page_for_sink(std::move(found), boot));
     }
     reply.found.postponed = std::move(answer->postponed);

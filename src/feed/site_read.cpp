@@ -63,6 +63,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     wire::PartitionRead read;
     std::set<NodeId> asked;  ///< in this round
     std::optional<wire::PartitionPage> page;
+    std::optional<causal::Seen> held;  ///< by the page's replica, if other replicas must confirm the page
     bool postponed{};
 
     void fail(Error error) { page = {read.partition, std::move(error)}; }
@@ -104,6 +105,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
       Partition& partition = partitions_.at(id);
       if (const auto replica = take_reader(partition)) {
         partition.page.reset();
+        partition.held.reset();
         shares[*replica].push_back(id);
       } else if (!partition.page || !partition.page->error) {
         partition.fail({ErrorCode::unavailable, fmt::format("no replica of partition {} is reachable", id.value)});
@@ -131,8 +133,8 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
       const Partition& partition = partitions_.at(id);
       if (partition.page && partition.page->error)
         failed.push_back(id);
-      else if (partition.page && partition.page->held)
-        add_held(id, majority_of(runner_.ring().preference_list(id)) - 1);
+      else if (partition.page && partition.held)
+        confirm(id, majority_of(runner_.ring().preference_list(id)) - 1);
     }
     read(failed);
     end_round_if_answered();
@@ -143,28 +145,41 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     for (wire::PartitionPage& page : reply.found.pages)
       if (const auto found = partitions_.find(page.partition); found != partitions_.end())
         found->second.page = std::move(page);
+    for (wire::PartitionDots& held : reply.held) {
+      const auto found = partitions_.find(held.partition);
+      if (found == partitions_.end() || !found->second.page) continue;
+      if (auto& of_resync = found->second.page->held) of_resync = held.seen;
+      found->second.held = std::move(held.seen);
+    }
     for (const PartitionId id : reply.found.postponed)
       if (const auto found = partitions_.find(id); found != partitions_.end()) found->second.postponed = true;
   }
 
-  /// Adds the `held` of so many further replicas to a page. The sink deletes what is not held, so one replica's word is
-  /// not enough: it may have lost a row.
-  void add_held(PartitionId id, std::size_t replicas) {
+  /// Compares a page with so many further replicas. Its own replica may have lost a row, which the sink would then take
+  /// for deleted.
+  void confirm(PartitionId id, std::size_t replicas) {
     if (replicas == 0) return;
     Partition& partition = partitions_.at(id);
-    const auto replica = take_replica(partition);
-    if (!replica)
-      return partition.fail(
-          {ErrorCode::unavailable, fmt::format("a resync needs a majority of the replicas of partition {}", id.value)});
-    ++unanswered_;
-    const wire::ReplicaHeld request{id, runner_.ring().version(id), partition.read.after, partition.page->complete_to};
-    runner_.ask(*replica, request, std::bind_front(&PendingRead::on_held, shared_from_this(), id, replicas));
+    wire::PartitionPage& page = *partition.page;
+    if (const auto replica = take_replica(partition)) {
+      ++unanswered_;
+      runner_.ask(*replica, wire::ReplicaHeld{id, runner_.ring().version(id), partition.read.after, page.complete_to},
+                  std::bind_front(&PendingRead::on_held, shared_from_this(), id, replicas));
+    } else if (!page.held && (!page.rows.empty() || !page.complete_to.empty())) {
+      page.unconfirmed = true;  // the last writes of a failing site still cross
+    } else {
+      partition.fail({ErrorCode::unavailable, fmt::format("partition {} lacks a majority at the other site", id.value)});
+    }
   }
 
   void on_held(PartitionId id, std::size_t replicas, const Result<wire::ReplicaHeldReply>& reply) {
     --unanswered_;
-    if (reply) partitions_.at(id).page->held->join(reply->held);
-    add_held(id, reply ? replicas - 1 : replicas);
+    if (Partition& partition = partitions_.at(id); reply) {
+      wire::PartitionPage& page = *partition.page;
+      if (page.held) page.held->join(reply->held);
+      page.withheld.join(reply->held.without(*partition.held).without(partition.read.since));
+    }
+    confirm(id, reply ? replicas - 1 : replicas);
     end_round_if_answered();
   }
 

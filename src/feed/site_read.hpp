@@ -6,7 +6,7 @@
 namespace starling::feed {
 
 /// Answers the read of the site `sink`. Each partition is read at one complete replica, if possible at this node.
-/// The partitions must exist, and none may be named twice.
+/// A page that comes from a walk is compared with a majority. The partitions must exist, and none may be named twice.
 void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::SiteRead request,
                    Callback<wire::SiteReadReply> then);
 

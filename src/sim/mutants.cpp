@@ -253,6 +253,8 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::offer_adopted_early, "offer_adopted_early",
      "a replica adopts another site's dots before it has their rows", needs_history},
     {Bug::offer_unverifies, "offer_unverifies", "a busy link turns off the defence against lost rows", needs_history},
+    {Bug::lost_row_offered, "lost_row_offered", "a link takes a row that one replica has lost for deleted",
+     needs_history},
     {Bug::delivered_early, "delivered_early", "writes count as delivered while they are still crossing", needs_history},
     {Bug::reaped_before_confirmed, "reaped_before_confirmed", "tombstones do not wait for other sites", needs_history},
     {Bug::expired_before_delivered, "expired_before_delivered",

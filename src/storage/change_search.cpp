@@ -75,6 +75,16 @@ std::uint64_t rows_after(const ChangeSearch::Partition& partition, const ring::K
   return static_cast<std::uint64_t>(std::min(pages * static_cast<double>(page_rows), static_cast<double>(unread)));
 }
 
+/// Completes a page that has its rows, which take `bytes`. `known`: the dots that the reader has or is about to have.
+Result<Result<ChangedRows>> finish_page(const ChangeSearch::Partition& partition, const causal::Seen& known,
+                                        std::size_t bytes, Result<Result<ring::Key>> complete_to, ChangedRows page) {
+  page.seen = seen_to_send(partition, page.held.has_value());
+  if (partition.keys.after.bytes.empty()) page.relayed = imported_dots(partition).without(known);
+  if (const std::size_t rows = page.rows.size(); complete_to && *complete_to && rows > 0)
+    page.bytes_left = rows_after(partition, **complete_to, rows) * (bytes / rows);
+  return page_up_to(std::move(complete_to), std::move(page));
+}
+
 bool selects(const FindChanged& command, const ring::Key& key) {
   return std::binary_search(command.buckets.begin(), command.buckets.end(), key.bucket()) == command.only_listed;
 }
@@ -112,29 +122,22 @@ Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const
   const bool is_cached =
       cache_.visit({page.partition, ChangeCache::Rows::plain}, partition.seen, partition.since, std::cref(note));
   if (!is_cached) resync |= !partition.since.covers(partition.seen, reaped);
-  if (resync) {
-    page.assumed = {};
-    page.held.emplace();
-  }
-  const bool walks = resync || !is_cached;
-  // An old or relayed write can take the place of a tombstone that is reaped here, and that the sink's readers lack.
-  if (walks || relays_rows) page.reaped = reaped;
+  if (resync || !is_cached) return walk(partition, command.bytes_max, resync);
 
+  // A relayed write can take the place of a tombstone that is reaped here, and that the sink's readers lack.
+  if (relays_rows) page.reaped = reaped;
   causal::Seen known = partition.since;
   known.join(page.assumed);
-  page.seen = seen_to_send(partition, walks);
-  if (partition.keys.after.bytes.empty()) page.relayed = imported_dots(partition).without(known);
-
   const std::size_t bytes_before = bytes_;
-  auto complete_to = walks ? walk_rows(partition, command.bytes_max, page)
-                           : read_keys(std::move(keys), known, command.bytes_max, page);
-  if (const std::size_t rows = page.rows.size(); complete_to && *complete_to && rows > 0)
-    page.bytes_left = rows_after(partition, **complete_to, rows) * ((bytes_ - bytes_before) / rows);
-  return page_up_to(std::move(complete_to), std::move(page));
+  bool lacks_row = false;
+  auto complete_to = read_keys(std::move(keys), known, command.bytes_max, page, lacks_row);
+  if (!lacks_row) return finish_page(partition, known, bytes_ - bytes_before, std::move(complete_to), std::move(page));
+  bytes_ = bytes_before;
+  return walk(partition, command.bytes_max, /*resync=*/false);
 }
 
 Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> keys, const causal::Seen& known,
-                                                  std::size_t bytes_max, ChangedRows& page) {
+                                                  std::size_t bytes_max, ChangedRows& page, bool& lacks_row) {
   constexpr std::size_t fetched_together = 64;
   ring::Key complete_to = keep_lowest(keys, changed_rows_max);
   Bytes buffer;
@@ -146,7 +149,8 @@ Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> 
       (void)engine_.prefetch(next);
     }
     if (!row) return std::unexpected(row.error());
-    if (!*row) continue;
+    lacks_row = !*row;
+    if (lacks_row) break;
     const auto verdict = take_row(*keys[i], **row, known, bytes_max, page);
     if (!verdict) return Result<ring::Key>(std::unexpected(verdict.error()));
     if (*verdict == RowPage::Verdict::no_room) return page.rows.back().key;
@@ -154,25 +158,27 @@ Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> 
   return complete_to;
 }
 
-Result<Result<ring::Key>> ChangeSearch::walk_rows(const Partition& partition, std::size_t bytes_max,
-                                                  ChangedRows& page) {
+Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::size_t bytes_max, bool resync) {
+  // An old write can take the place of a reaped tombstone too.
+  ChangedRows page{.partition = partition.keys.partition, .reaped = partition.reaped.of_links(), .resync = resync};
+  causal::Seen& held = page.held.emplace();
   RowPage rows = plain_rows_of(partition.keys, changed_rows_max);
   rows.needs = [&](Token, const RowSummary& row) {
     ++summaries_walked_;
     const auto dot = row.only_dot();
     if (!dot || !partition.since.contains(*dot)) return true;
-    if (page.held) page.held->add(*dot);
+    held.add(*dot);
     return false;
   };
-  return rows.read_rows(engine_, [&](const ring::Key& key, BytesView row) -> Result<RowPage::Verdict> {
+  const std::size_t bytes_before = bytes_;
+  auto complete_to = rows.read_rows(engine_, [&](const ring::Key& key, BytesView row) -> Result<RowPage::Verdict> {
     ++rows_walked_;
-    if (page.held) {
-      const auto object = decode_row(key.token, key.bytes, row);
-      if (!object) return std::unexpected(object.error());
-      for (const causal::Sibling& sibling : object->siblings) page.held->add(sibling.dot);
-    }
+    const auto object = decode_row(key.token, key.bytes, row);
+    if (!object) return std::unexpected(object.error());
+    for (const causal::Sibling& sibling : object->siblings) held.add(sibling.dot);
     return take_row(key, row, partition.since, bytes_max, page);
   });
+  return finish_page(partition, partition.since, bytes_ - bytes_before, std::move(complete_to), std::move(page));
 }
 
 Result<RowPage::Verdict> ChangeSearch::take_row(const ring::Key& key, BytesView row, const causal::Seen& known,

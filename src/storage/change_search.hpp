@@ -36,10 +36,10 @@ class ChangeSearch {
   bool has_walked_enough() const;
 
  private:
-  /// These add rows to the page, and return how far they have come.
+  /// Adds the keys' rows to the page, and returns how far it has come. It stops at a key without a row.
   Result<Result<ring::Key>> read_keys(std::vector<const ring::Key*> keys, const causal::Seen& known,
-                                      std::size_t bytes_max, ChangedRows& page);
-  Result<Result<ring::Key>> walk_rows(const Partition& partition, std::size_t bytes_max, ChangedRows& page);
+                                      std::size_t bytes_max, ChangedRows& page, bool& lacks_row);
+  Result<Result<ChangedRows>> walk(const Partition& partition, std::size_t bytes_max, bool resync);
   /// Adds the row if it has a dot outside `known`.
   Result<RowPage::Verdict> take_row(const ring::Key& key, BytesView row, const causal::Seen& known,
                                     std::size_t bytes_max, ChangedRows& page);

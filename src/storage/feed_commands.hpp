@@ -24,7 +24,7 @@ struct ReadChanges {
   struct Partition {
     RemainingKeys keys;
     causal::Seen since;  ///< may be abbreviated. If it is ahead of this replica's actor, that actor is retired
-    bool resync{};       ///< lists `held` even if `since` lacks no reaped delete
+    bool resync{};       ///< makes it a resync even if `since` lacks no reaped delete
   };
   std::vector<Partition> partitions;
   std::vector<ClusterId> assumed_sites{};  ///< rows that have just come from these may be left out
@@ -40,9 +40,11 @@ struct ChangedRows {
   causal::Seen assumed{};          ///< the dots of the rows that were left out
   causal::Seen relayed{};          ///< of a first page, for causal::Offer
   causal::VersionVector reaped{};  ///< likewise, of any page; empty if the reader has no use for it
-  /// Set in a resync: the dots of the values in the page's range, and perhaps others that the replica holds. If only a
-  /// later page has it, a tombstone was reaped during the pass, which must begin again.
+  /// The dots of the siblings in the page's range, and perhaps others that the replica holds. It is unset if the cache
+  /// has named the rows and all were there. A walk cannot tell a lost row from a replaced one.
   std::optional<causal::Seen> held{};
+  /// Implies `held`. If only a later page is a resync, a tombstone was reaped during the pass, which must begin again.
+  bool resync{};
   std::uint64_t bytes_left{};  ///< an estimate for the rest of the pass
   bool actor_retired{};
 };

@@ -13,7 +13,7 @@ constexpr std::size_t position_gaps_max = 32;
 
 /// Returns whether the first page of a pass tells the reader anything.
 bool has_news(const ChangedRows& page, causal::Seen since) {
-  if (page.error || page.held || !page.rows.empty() || !page.complete_to.bytes.empty()) return true;
+  if (page.error || page.resync || !page.rows.empty() || !page.complete_to.bytes.empty()) return true;
   since.join(page.assumed);
   return !since.covers(page.seen);
 }

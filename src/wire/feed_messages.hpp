@@ -12,8 +12,9 @@
 namespace starling::wire {
 
 struct ReplicaReadReply {
-  SiteReadReply found;  ///< `held` is only this replica's
+  SiteReadReply found;  ///< the `held` of a resync is still empty
   std::uint64_t write_stamp{};
+  std::vector<PartitionDots> held{};  ///< storage::ChangedRows::held, of the pages that have it; not abbreviated
 };
 /// Reads one replica's share of a SiteRead, without waiting.
 struct ReplicaRead {

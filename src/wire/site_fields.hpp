@@ -13,7 +13,7 @@ auto fields(Of<ReplicaBoot> auto& m) { return std::tie(m.node, m.nonce); }
 auto fields(Of<PartitionRead> auto& m) { return std::tie(m.partition, m.since, m.after, m.replica, m.skip, m.resync); }
 auto fields(Of<PartitionPage> auto& m) {
   return std::tie(m.partition, m.error, m.replica, m.seen, m.rows, m.complete_to, m.assumed, m.relayed, m.reaped,
-                  m.held, m.bytes_left, m.known_actors);
+                  m.held, m.bytes_left, m.known_actors, m.withheld, m.unconfirmed);
 }
 constexpr MessageKind kind(Type<SiteReadReply>) { return {1, "site_read_reply"}; }
 auto fields(Of<SiteReadReply> auto& m) { return std::tie(m.pages, m.postponed); }
@@ -32,7 +32,7 @@ auto fields(Of<Acknowledged> auto&) { return std::tie(); }
 // --- feed_messages.hpp ---
 
 constexpr MessageKind kind(Type<ReplicaReadReply>) { return {5, "replica_read_reply"}; }
-auto fields(Of<ReplicaReadReply> auto& m) { return std::tie(m.found, m.write_stamp); }
+auto fields(Of<ReplicaReadReply> auto& m) { return std::tie(m.found, m.write_stamp, m.held); }
 constexpr MessageKind kind(Type<ReplicaRead>) { return {4, "replica_read"}; }
 auto fields(Of<ReplicaRead> auto& m) { return std::tie(m.assumed_sites, m.partitions, m.bytes_max); }
 constexpr MessageKind kind(Type<ReplicaHeldReply>) { return {7, "replica_held_reply"}; }

@@ -54,6 +54,9 @@ struct PartitionPage {
   std::uint64_t bytes_left{};  ///< an estimate for the rest of the pass
   /// Between sites: bit i stands for the dots of the i-th actor of `since`, which are then left out of `seen`.
   std::uint64_t known_actors{};
+  /// The dots in this page's range that only other replicas hold. Their rows may be lost here, so they are not offered.
+  causal::Seen withheld{};
+  bool unconfirmed{};  ///< too few other replicas have answered to tell, so the pass offers nothing
 };
 
 struct SiteReadReply {

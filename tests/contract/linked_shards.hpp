@@ -53,9 +53,9 @@ struct LinkPass {
     ensure(!page.error, "a page that can be read");
     if (is_first) {
       offer = {.seen = page.seen, .relayed = page.relayed};
-      held = page.held;
+      if (page.resync) held.emplace();
     }
-    is_void |= page.held && !held;
+    is_void |= page.resync && !held;
     if (held) held->join(*page.held);
     offer.reaped.join(page.reaped);
     offer.required.join(since.intersection(page.seen));

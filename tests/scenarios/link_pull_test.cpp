@@ -325,15 +325,41 @@ TEST_CASE_FIXTURE(PullScene, "a source answers every damaged request, and goes o
   CHECK(wait({0, 1}));
 }
 
-// A pass reads one replica, so the sink adopts the lost row's dot without its value.
-TEST_CASE("a row that one replica of the source has lost still crosses" * doctest::should_fail()) {
+TEST_CASE("a row that one replica of the source has lost still crosses") {
   PullScene scene(1);
+  SUBCASE("into a new link") {}
+  SUBCASE("from the cache") {
+    REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+    scene.isolate(1);
+  }
+  SUBCASE("in a resync") {
+    scene.write(0, scene.named(3), "deleted");
+    scene.delete_and_reap(0, scene.named(3));
+  }
   scene.fill(0, 3, 10);
   scene.run_for(2s);
-  for (HostIndex host = 0; host < 3; ++host)
-    ensure(scene.world(0).host(host).disk().lose_row(scene.named(host)), "the disk is idle");
-  ensure(scene.link({0, 1}) && scene.wait({0, 1}), "the link catches up");
+  for (HostIndex host = 0; host < 3; ++host) REQUIRE(scene.world(0).host(host).disk().lose_row(scene.named(host)));
+  scene.mend_all();
+  REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
   for (std::size_t key = 0; key < 3; ++key) CHECK(scene.values(1, scene.named(key)).size() == 1);
+}
+
+TEST_CASE("the last replica of a source sends its rows, and the rows that it has lost follow later") {
+  PullScene scene(1);
+  REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+  scene.isolate(1);
+  scene.fill(0, 3, 10);
+  scene.run_for(2s);
+  scene.kill(0);
+  scene.world(0).host(0).start();
+  scene.run_for(30s);
+  REQUIRE(scene.world(0).host(0).disk().lose_row(scene.named(0)));
+  scene.mend_all();
+  scene.run_for(30s);
+  for (std::size_t key = 1; key < 3; ++key) CHECK(scene.values(1, scene.named(key)).size() == 1);
+  scene.world(0).start_all();
+  REQUIRE(scene.wait({0, 1}));
+  CHECK(scene.values(1, scene.named(0)).size() == 1);
 }
 
 TEST_CASE("clusters that cannot be linked are refused with the reason, and stay unchanged") {

@@ -85,9 +85,7 @@ void Checkpoints::chase(Partition& partition, std::vector<wire::PartitionRows>& 
     // Other replicas here have missed rows. An offer that they cannot meet makes them fetch those.
     offers.push_back({.partition = partition.id, .offer = {{.required = dots, .seen = dots}}});
   } else if (!failure_ && !partition.position.expects(overdue->dots) && now >= partition.skipped_at + target_timeout) {
-    // The replica that is being read has missed writes.
-    ++partition.skipped_replicas;
-    partition.skipped_at = now;
+    partition.skip_replica(now);  // it has missed writes
   }
 }
 

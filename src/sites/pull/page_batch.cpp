@@ -61,6 +61,7 @@ Result<> PageBatch::add(const std::shared_ptr<Partition>& partition, wire::Parti
   std::optional<FinishedPass>& pass = *advanced;
   partition->unread_bytes = pass ? 0 : page.bytes_left;
 
+  if (pass && pass->withholds) partition->on_withheld(runner.now());
   jobs_.push_back({partition, partition->jobs.begin()});
   for (storage::ScannedRow& row : sorted->large)
     large_rows_.add(channel_, partition, std::move(row.key), std::move(row.object));

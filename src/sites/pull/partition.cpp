@@ -58,6 +58,16 @@ void Partition::on_no_news(Instant now) {
   if (!jobs.has_any_before(jobs.next())) on_progress();
 }
 
+void Partition::skip_replica(Instant now) {
+  ++skipped_replicas;
+  skipped_at = now;
+}
+
+void Partition::on_withheld(Instant now) {
+  skip_replica(now);
+  retry_at = std::max(retry_at, now + first_read_backoff);
+}
+
 void Partition::back_off(Error error, Instant now) {
   if (now < retry_at) return;  // several pages have met one fault
   retry_at = now + failures_.backoff(first_read_backoff);

@@ -50,7 +50,7 @@ class Partition {
   std::optional<Instant> behind_since;  ///< set while the source is known to have more
   std::uint64_t pass_bytes{};           ///< the source's estimate for the last pass that has begun
   std::uint64_t unread_bytes{};         ///< and for its rest
-  std::uint32_t skipped_replicas{};     ///< of the source, because they were behind
+  std::uint32_t skipped_replicas{};     ///< of the source, because they were behind or lacked a row
   Instant skipped_at;
   Instant retry_at;
 
@@ -71,6 +71,10 @@ class Partition {
   void set_behind(bool is_behind, Instant now);
   /// Reports that a read has brought no page.
   void on_no_news(Instant now);
+  /// Makes the next pass read another replica of the source.
+  void skip_replica(Instant now);
+  /// Does so after a pause, because the last pass has withheld dots.
+  void on_withheld(Instant now);
   /// Delays the next read.
   void back_off(Error error, Instant now);
   /// Does so too, and begins the pass again.

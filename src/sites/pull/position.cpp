@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 
 namespace starling::sites {
@@ -99,6 +100,7 @@ Result<std::optional<FinishedPass>> Position::on_page(const wire::PartitionPage&
   pass_->offer.required.join(page.assumed);
   pass_->offer.reaped.join(page.reaped);
   if (page.held) pass_->held->join(*page.held);
+  pass_->withheld.join(page.unconfirmed ? pass_->offer.seen : page.withheld);
   if (!is_last) return std::nullopt;
   return finish_pass();
 }
@@ -115,12 +117,18 @@ FinishedPass Position::finish_pass() {
   for (const causal::Seen* skipped : {&own_, &coming_})
     offer.required.join(is_one_page ? offer.seen.intersection(*skipped) : *skipped);
 
+  const causal::Seen withheld = offer.seen.intersection(pass.withheld).without(offer.required);
+  const bool withholds = !withheld.empty() && !planted(Bug::lost_row_offered);
+  if (withholds) {
+    for (causal::Seen* dots : {&offer.seen, &offer.relayed}) *dots = dots->without(withheld);
+    lists_gaps_ = true;
+  }
   coming_.join(offer.seen);
   coming_.join(pass.row_dots);
   wants_resync_ = false;
   leave_out_deferred(offer, absent.has_value());
   relayed_.join(offer.relayed.without(offer.required));
-  return {std::move(offer), std::move(absent)};
+  return {std::move(offer), std::move(absent), withholds};
 }
 
 void Position::leave_out_deferred(causal::Offer& offer, bool is_resync) {

@@ -11,6 +11,7 @@ namespace starling::sites {
 struct FinishedPass {
   causal::Offer offer;
   std::optional<causal::Seen> absent;  ///< of a resync: the dots that the source has seen and no longer holds
+  bool withholds{};                    ///< the offer leaves out dots whose rows another replica may have
 };
 
 /// How far a puller has read one partition of the source.
@@ -64,6 +65,7 @@ class Position {
     std::optional<causal::Seen> held;
     causal::Seen row_dots{};
     Bytes after{};
+    causal::Seen withheld{};
   };
   struct Deferred {
     causal::Seen dots;

@@ -117,6 +117,20 @@ std::vector<Violation> row_lost_beside_busy_link() {
   return scene.failures;
 }
 
+std::vector<Violation> rows_lost_before_crossing() {
+  LinkedPair scene;
+  scene.isolate(0);
+  for (std::size_t key = 0; key < 30; ++key) scene.put(0, key);
+  scene.run_for(2s);
+  for (std::size_t key = 0; key < 30; ++key)
+    ensure(scene.world(0).host(key % 3).disk().lose_row(plain_key(key)), "the disk is idle");
+  scene.mend_all();
+  scene.wait_all();
+  for (const Holding& held : dump(scene.world(1), scene.history.keys()).holdings)
+    if (held.object.siblings.empty()) return {{"no loss", "a value has not crossed", held.key}};
+  return scene.failures;
+}
+
 std::vector<Violation> wait_behind_slow_rows() {
   LinkedPair scene;
   scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("key1") ? 20s : 0s; };
@@ -299,6 +313,7 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::tombstones_not_sent, "crossing", "a key is deleted at one site", delete_crosses},
     {Bug::offer_adopted_early, "no lost row", "a replica of the sink has missed rows", replica_misses_linked_rows},
     {Bug::offer_unverifies, "no loss", "a disk loses rows while a link is busy", row_lost_beside_busy_link},
+    {Bug::lost_row_offered, "no loss", "each replica of the source loses rows", rows_lost_before_crossing},
     {Bug::delivered_early, "crossing", "rows take longer than checkpoints", wait_behind_slow_rows},
     {Bug::reaped_before_confirmed, "cost", "a key is deleted during a long cut", delete_during_long_cut},
     {Bug::expired_before_delivered, "expiry", "a session is extended during a cut", touch_during_cut},

@@ -12,10 +12,11 @@ namespace {
 struct ReadingSite : Members {
   ReadingSite() {
     serve<wire::ReplicaRead>([this](NodeId node, const wire::ReplicaRead& request) {
-      wire::PartitionPage page{.replica = {node}};
-      if (request.partitions.at(0).resync) page.held = dots_of({node.value});
+      wire::PartitionPage page{.replica = {node}, .rows = rows};
+      if (request.partitions.at(0).resync) page.held.emplace();
       if (recovering.contains(node)) page.error = Error{ErrorCode::not_ready, "recovering"};
       wire::ReplicaReadReply answer{.write_stamp = nodes.at(node).writes.stamp(false)};
+      if (walks || page.held) answer.held.push_back({page.partition, dots_of({node.value})});
       if (has_news) answer.found.pages.push_back(page);
       return answer;
     });
@@ -35,6 +36,8 @@ struct ReadingSite : Members {
   }
 
   bool has_news = true;
+  bool walks{};
+  std::vector<wire::Row> rows;
   std::set<NodeId> recovering;
   std::optional<wire::SiteReadReply> reply;
 };
@@ -54,6 +57,20 @@ TEST_CASE_FIXTURE(ReadingSite, "a resync lists the dots that a majority holds") 
   down = {NodeId{2}};
   CHECK(read({.resync = true}).held == dots_of({1, 3}));
   down.insert({3});
+  CHECK(read({.resync = true}).error);
+}
+
+TEST_CASE_FIXTURE(ReadingSite, "a walk withholds the new dots that only another replica holds") {
+  CHECK(read({}).withheld.empty());
+  walks = true;
+  CHECK(read({}).withheld == dots_of({2}));
+  CHECK_FALSE(read({}).held);
+  CHECK(read({.since = dots_of({2})}).withheld.empty());
+
+  down = {NodeId{2}, NodeId{3}};
+  CHECK(read({}).error);
+  rows = {{"key", "object"}};
+  CHECK(read({}).unconfirmed);
   CHECK(read({.resync = true}).error);
 }
 
