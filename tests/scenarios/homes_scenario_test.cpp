@@ -281,6 +281,30 @@ TEST_CASE("a bucket's first atomic key survives if it is written while the link 
   }
 }
 
+TEST_CASE_FIXTURE(HomesScene, "an interrupted link add gives the homes back, or the status warns") {
+  wan().round_trip = 200ms;
+  ask(1, port::LinkAddRequest{.name = Wan::name_of(0), .endpoint = Wan::endpoint_of(0)},
+      [](const auto& reply) { CHECK_FALSE(reply); });
+  const auto has_homes = [&] { return world(1).host(0).policy()->sites.homes.is_shared(); };
+  for (int step = 0; step < 1000 && !has_homes(); ++step) run_for(5ms);
+  REQUIRE(has_homes());
+  isolate(1);
+  SUBCASE("by a cut") {
+    run_for(60s);
+    CHECK_FALSE(refuses(1));
+  }
+  SUBCASE("by a crash") {
+    restart(1);
+    run_for(5s);
+    REQUIRE(refuses(1));
+    const auto warnings = succeeded(request<port::StatusReply>(1, port::StatusRequest{})).warnings;
+    CHECK(std::ranges::any_of(warnings, [](const std::string& one) { return one.contains("no link copies them"); }));
+  }
+  mend_all();
+  link_all();
+  CHECK((refuses(1) && !refuses(0)));
+}
+
 TEST_CASE("a first copy loads few partitions at a time") {
   WorldConfig config{.hosts = 1};
   config.node.partitions = 64;

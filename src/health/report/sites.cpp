@@ -73,7 +73,9 @@ void add_homes(const ring::Ring& ring, port::StatusReply& status) {
 void add_sites(const Roster& roster, Instant now, port::StatusReply& status) {
   status.links = judge_links(roster, now);
   for (const port::LinkStatus& link : status.links) warn_of_link(link, status.warnings);
-  if (roster.ring().policy().sites.has_other_site()) add_homes(roster.ring(), status);
+  // An interrupted `link add` can leave homes without a link.
+  const ring::Sites& sites = roster.ring().policy().sites;
+  if (sites.has_other_site() || sites.homes.is_shared()) add_homes(roster.ring(), status);
 }
 
 }  // namespace starling::health

@@ -139,7 +139,8 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
   }
 
   void finish(const Result<port::PolicyReply>& changed) {
-    if (!changed) return then_(std::unexpected(changed.error()));
+    if (!changed)
+      return homes::take_back_homes(runner_, [then = then_, error = changed.error()] { then(std::unexpected(error)); });
     reply_.changed = changed->changed;
     then_(std::move(reply_));
   }

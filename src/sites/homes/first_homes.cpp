@@ -103,26 +103,24 @@ class Agreement : public std::enable_shared_from_this<Agreement> {
   }
 
   void list(const Result<port::PolicyReply>& changed) {
-    if (!changed) return then_(std::unexpected(changed.error()));
+    if (!changed) return abandon(changed.error());
     ask_claims(runner_, source_, std::bind_front(&Agreement::check, shared_from_this()));
   }
 
   void check(Result<Plan> present) {
-    if (!present) return then_(std::unexpected(present.error()));
+    if (!present) return abandon(present.error());
     plan_.sink.buckets.merge(present->sink.buckets);
     plan_.source.buckets.merge(present->source.buckets);
     if (choose_homes(plan_.sink, plan_.source, plan_.chosen, source_.name) == plan_.homes) return then_(agreed_);
-    if (plan_.source.homes.is_shared()) return detach_sink();
+    const Error outdated{ErrorCode::unavailable, "a bucket has just got its first atomic keys: repeat the command"};
+    if (plan_.source.homes.is_shared()) return abandon(outdated);
     const ring::Homes at_source{{agreed_.highest_term() + 1, source_.id}};
     call_homes(runner_, source_, {.homes = ring::encode(at_source)},
-               [self = shared_from_this()](const Result<SourceHomes>&) { self->detach_sink(); });
+               [self = shared_from_this(), outdated](const Result<SourceHomes>&) { self->abandon(outdated); });
   }
 
-  /// A cluster without another site takes all its buckets back with any unconditional change.
-  void detach_sink() {
-    change_homes(runner_, {}, {}, [then = then_](const Result<port::PolicyReply>&) {
-      then(fail(ErrorCode::unavailable, "a bucket has just got its first atomic keys: repeat the command"));
-    });
+  void abandon(const Error& cause) {
+    take_back_homes(runner_, [then = then_, cause] { then(std::unexpected(cause)); });
   }
 
   feed::Runner& runner_;
@@ -189,6 +187,11 @@ void plan_homes(feed::Runner& runner, const Source& source, std::optional<Cluste
 
 void agree_homes(feed::Runner& runner, const Source& source, Plan plan, feed::Callback<ring::Homes> then) {
   std::make_shared<Agreement>(runner, source, std::move(plan), std::move(then))->change_source();
+}
+
+void take_back_homes(feed::Runner& runner, std::function<void()> then) {
+  // Any unconditional change has that effect.
+  change_homes(runner, {}, {}, [then = std::move(then)](const Result<port::PolicyReply>&) { then(); });
 }
 
 void serve_atomic_buckets(feed::Feed& feed) {

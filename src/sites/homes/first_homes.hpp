@@ -38,6 +38,10 @@ void plan_homes(feed::Runner& runner, const Source& source, std::optional<Cluste
 /// that was on its own takes its buckets back, and the function fails with `unavailable`.
 void agree_homes(feed::Runner& runner, const Source& source, Plan plan, feed::Callback<ring::Homes> then);
 
+/// Makes this cluster the home of all its buckets again, unless it has another site. It is for a link that could not be
+/// added after all. If it fails, the status warns.
+void take_back_homes(feed::Runner& runner, std::function<void()> then);
+
 /// Answers wire::AtomicBuckets.
 void serve_atomic_buckets(feed::Feed& feed);
 
