@@ -11,7 +11,7 @@
 #include "sites/commands/calls.hpp"
 #include "sites/commands/digest_walk.hpp"
 #include "sites/commands/wait.hpp"
-#include "sites/homes/ask_members.hpp"
+#include "feed/ask_members.hpp"
 
 namespace starling::sites {
 namespace {
@@ -175,7 +175,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
   void start_resyncs() {
     std::set<PartitionId> wanted;
     for (const auto& [key, both] : suspects_) wanted.insert(runner_.ring().partition_of(token_of_row(key)));
-    homes::ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
+    feed::ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
                        std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
   }
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/printable.hpp"
-#include "sites/homes/ask_members.hpp"
+#include "feed/ask_members.hpp"
 #include "sites/homes/exchange.hpp"
 
 namespace starling::sites::homes {
@@ -31,7 +31,7 @@ void list_stored_buckets(feed::Runner& runner, const OnBuckets& then) {
 }
 
 void list_atomic_buckets(feed::Runner& runner, const OnBuckets& then) {
-  ask_members(runner, wire::AtomicBuckets{}, [&runner, then](const auto& replies) {
+  feed::ask_members(runner, wire::AtomicBuckets{}, [&runner, then](const auto& replies) {
     for (std::uint32_t partition = 0; partition < runner.ring().partitions(); ++partition) {
       const auto replicas = runner.ring().preference_list({static_cast<std::uint16_t>(partition)});
       if (2 * std::ranges::count_if(replicas, [&](NodeId node) { return replies.contains(node); }) <=

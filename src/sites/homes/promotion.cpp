@@ -9,7 +9,7 @@
 
 #include "base/planted.hpp"
 #include "base/printable.hpp"
-#include "sites/homes/ask_members.hpp"
+#include "feed/ask_members.hpp"
 #include "sites/homes/exchange.hpp"
 
 namespace starling::sites::homes {
@@ -43,7 +43,7 @@ ring::Homes with_moved(const ring::Homes& homes, const std::vector<Bytes>& bucke
 
 /// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached.
 void ask_progress(feed::Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then) {
-  ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
+  feed::ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
     std::vector<wire::Copied> best(runner.ring().partitions());
     for (const auto& [node, reply] : replies)
       for (const wire::Copied& copied : reply.partitions)
@@ -305,7 +305,7 @@ void promote(feed::Runner& runner, port::PromoteRequest request, feed::Callback<
   if (allowed) allowed = check_promotion(request, runner.ring().policy().sites);
   if (!allowed) return then(std::unexpected(allowed.error()));
   const auto promotion = std::make_shared<Promotion>(runner, std::move(request), std::move(then));
-  ask_members(runner, wire::AtomicBuckets{}, std::bind_front(&Promotion::start, promotion));
+  feed::ask_members(runner, wire::AtomicBuckets{}, std::bind_front(&Promotion::start, promotion));
 }
 
 }  // namespace starling::sites::homes

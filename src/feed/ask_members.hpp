@@ -7,11 +7,11 @@
 
 #include "feed/runner.hpp"
 
-namespace starling::sites::homes {
+namespace starling::feed {
 
 /// Sends the request to every member, and returns the replies of those that answer.
 template <class Request>
-void ask_members(feed::Runner& runner, const Request& request,
+void ask_members(Runner& runner, const Request& request,
                  std::function<void(const std::map<NodeId, typename Request::Reply>&)> then) {
   struct Gathered {
     std::size_t open{};
@@ -27,4 +27,4 @@ void ask_members(feed::Runner& runner, const Request& request,
   }
 }
 
-}  // namespace starling::sites::homes
+}  // namespace starling::feed
