@@ -45,12 +45,7 @@ Result<> log_in(Connection& connection, BytesView user, BytesView token) {
   const bool agrees = account == nullptr || user.empty() || user == "default" || user == account->name;
   Guard& guard = connection.channel.guard();
   guard.present(agrees ? hash : hash_token(fmt::format("{} {}", user, token)));
-  auto verdict = guard.check_login("auth");
-  // A node without a ring knows no users yet, and clients do not retry after WRONGPASS.
-  if (!verdict && account == nullptr && !guard.lacks_tls())
-    if (auto serves = connection.server.check_quorums(); !serves && serves.error().code == ErrorCode::not_ready)
-      return fail(ErrorCode::not_ready, "this node cannot check logins now: try again, or use another node");
-  return verdict;
+  return guard.check_login("auth");
 }
 
 Bytes wrong_password(const Error& error) {

@@ -158,8 +158,9 @@ TEST_CASE_FIXTURE(SecuredNode, "a token that arrives without TLS is audited, and
 TEST_CASE_FIXTURE(SecuredNode, "a node without a ring calls no password wrong") {
   FakeClient client(*this);
   gateway.access.set_policy({});
-  client.server.check_quorums = []() -> Result<> { return fail(ErrorCode::not_ready, "no ring"); };
+  gateway.check_users = []() -> Result<> { return fail(ErrorCode::not_ready, "no ring"); };
   CHECK(client("AUTH stl_writer").starts_with("-NOT_READY"));
   CHECK(client("HELLO 3 AUTH writer stl_writer").starts_with("-NOT_READY"));
+  gateway.check_users = [] { return Result<>(); };
   CHECK(client("GET k").starts_with("-NOAUTH"));
 }
