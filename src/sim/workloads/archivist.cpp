@@ -71,7 +71,7 @@ void Archivist::start_backup() {
                        .site = world_.config().site});
   const Saved base = random_.chance(3, 4) ? newest_[partition] : nullptr;
   const auto index = base ? std::optional(base->index) : std::nullopt;
-  const bool single_pass = ring->policy().allows(ring::Feature::receipts);
+  const bool single_pass = allows(world_, ring::Feature::receipts);
   continue_backup(partition,
                   std::make_shared<backup::PartitionBackup>(cluster_, partition.value, index,
                                                             backup::UncompressedBuckets(), single_pass),
