@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -97,7 +98,10 @@ struct Promoted {
 /// client's timeout.
 class Links {
  public:
-  explicit Links(Client& client) : client_(client) {}
+  /// `timeout` applies to add(), set(), verify() and promote(), which ask the other site. Its default outlasts the node's
+  /// own attempts to reach that site, so that the node's more precise error arrives.
+  explicit Links(Client& client, std::optional<std::chrono::milliseconds> timeout = {})
+      : client_(client), site_timeout_(timeout.value_or(std::chrono::seconds(65))) {}
 
   /// Begins to pull from `source`. If both sites have atomic keys in one bucket, `home` must name the site that keeps
   /// them: `name`, or "here".
@@ -128,6 +132,7 @@ class Links {
   Result<PolicyReport> change(std::string_view method, std::string_view name, std::string_view direction);
 
   Client& client_;
+  std::chrono::milliseconds site_timeout_;
 };
 
 }  // namespace starling::api

@@ -3,16 +3,10 @@
 #include "client/implementation.hpp"
 
 namespace starling::api {
-namespace {
-
-/// Outlasts the node's own attempts to reach the other site, so that its more precise error arrives.
-constexpr milliseconds site_command_timeout{65'000};
-
-}  // namespace
 
 Result<LinkAdded> Links::add(std::string_view name, const LinkSource& source, std::string_view home) {
   auto call = client_.impl_->begin(protocol::method("link.add"), client::Parameters{name, std::span(source.addresses)},
-                                   site_command_timeout);
+                                   site_timeout_);
   call->request.add(protocol::site_login, source.login_text);
   call->request.add(protocol::first_home, home);
   return client_.impl_->run<LinkAdded>(std::move(call));
@@ -20,7 +14,7 @@ Result<LinkAdded> Links::add(std::string_view name, const LinkSource& source, st
 
 Result<LinkAdded> Links::set(std::string_view name, const LinkSource& source) {
   auto call = client_.impl_->begin(protocol::method("link.set"), client::Parameters{name, std::span(source.addresses)},
-                                   site_command_timeout);
+                                   site_timeout_);
   call->request.add(protocol::site_login, source.login_text);
   return client_.impl_->run<LinkAdded>(std::move(call));
 }
@@ -51,7 +45,7 @@ Result<LinkProgress> Links::wait(std::string_view name, std::string_view cursor,
 }
 
 Result<LinkComparison> Links::verify(std::string_view name, std::string_view cursor, bool repair) {
-  auto call = client_.impl_->begin(protocol::method("link.verify"), {}, site_command_timeout);
+  auto call = client_.impl_->begin(protocol::method("link.verify"), {}, site_timeout_);
   call->request.add(protocol::site_name, name);
   call->request.add(protocol::link_cursor, cursor);
   call->request.add(protocol::repair_link, repair);
@@ -61,7 +55,7 @@ Result<LinkComparison> Links::verify(std::string_view name, std::string_view cur
 }
 
 Result<Promoted> Links::promote(const PromoteOptions& options) {
-  auto call = client_.impl_->new_call(protocol::method("link.promote"), {}, {}, site_command_timeout);
+  auto call = client_.impl_->new_call(protocol::method("link.promote"), {}, {}, site_timeout_);
   call->request.add(protocol::promoted_buckets, options.buckets);
   call->request.add(protocol::promote_all, options.all);
   call->request.add(protocol::promote_from, options.from);

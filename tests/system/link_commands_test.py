@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import socket
 import tomllib
 
 import harness
@@ -27,6 +28,7 @@ class LinkCommands(sites_harness.SitesTest):
         east.kvcli("link", "resume", "west")
         with west.relay.cut():
             self.assertIn("from west", east.kvcli("link", "wait", "--for", "0s", code=6).stderr)
+            self.assertIn("from west", east.kvcli("link", "wait", "--timeout", "1s", code=6).stderr)
             self.assertIn("cannot reach the other site", east.kvcli("link", "verify", code=5).stderr)
         east.wait()
 
@@ -60,6 +62,13 @@ class LinkCommands(sites_harness.SitesTest):
         shown += [path.read_text("latin-1") for pattern in ("audit.log", "*/*/log", "backup/**/*")
                   for path in self.root.glob(pattern) if path.is_file()]
         self.assertNotIn(tomllib.loads(login.read_text())["token"], "".join(shown))
+
+    def test_the_timeout_ends_the_wait_for_a_silent_site(self):
+        site = self.site("alone", size=1, secured=False)
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            address = f"127.0.0.1:{silent.getsockname()[1]}"
+            failed = site.kvcli("link", "add", "west", address, "--timeout", "500ms", code=6)
+        self.assertIn("safe to repeat", failed.stderr)
 
     def test_mistakes_are_explained(self):
         site = self.site("alone", size=1, secured=False)

@@ -37,6 +37,7 @@ void add_settings(CLI::App& app, Settings& settings) {
       ->check(tools::one_of({"table", "json", "raw"}))
       ->option_text("table|json|raw");
   tools::add_duration(app, "-t,--timeout", settings.timeout, "How long to keep retrying a request, like 500ms or 5s")
+      ->each([&settings](const std::string&) { settings.timeout_chosen = true; })
       ->option_text("TIME [5s]");
   app.add_option("-b," + std::string(protocol::bucket.flag), settings.bucket, std::string(protocol::bucket.help))
       ->each([&settings](const std::string&) { settings.bucket_chosen = true; })

@@ -22,6 +22,7 @@ struct Settings {
   std::vector<std::string> nodes;
   Format format{Format::table};
   std::chrono::milliseconds timeout{5000};
+  bool timeout_chosen{};  ///< by --timeout
   std::string bucket;
   bool bucket_chosen{};  ///< by --bucket or `use`, even if it is the default bucket
   api::Level r, w;

@@ -34,6 +34,8 @@ void print_links(const std::vector<api::LinkStatus>& links);
 /// Prints an empty line and the table of homes, if there are any.
 void print_homes(const std::vector<api::HomeStatus>& homes);
 
+/// Returns the calls for links. Only an explicit --timeout replaces their own, which is longer than kvcli's default.
+api::Links links_of(const Session& session, api::Client& client);
 /// Reports a failure without the usual advice, which is about this cluster's keys and kvcli's own login.
 ExitCode report_link_error(const api::Error& error);
 

@@ -59,6 +59,11 @@ bool has_home_elsewhere(api::Client& client) {
 
 }  // namespace
 
+api::Links links_of(const Session& session, api::Client& client) {
+  const Settings& settings = session.settings;
+  return api::Links(client, settings.timeout_chosen ? std::optional(settings.timeout) : std::nullopt);
+}
+
 ExitCode report_link_error(const api::Error& error) {
   const bool in_doubt = error.outcome == api::Outcome::in_doubt;
   if (error.code == api::ErrorCode::connection_lost && !in_doubt) return report(error);
@@ -70,7 +75,7 @@ ExitCode report_link_error(const api::Error& error) {
 ExitCode add_link(Session& session, api::Client& client, const LinkArguments& arguments) {
   const auto source = read_link_source(arguments);
   if (!source) return report_usage("--link-login: " + source.error().message);
-  const auto added = api::Links(client).add(arguments.name, *source, arguments.home);
+  const auto added = links_of(session, client).add(arguments.name, *source, arguments.home);
   if (!added) return report_link_error(added.error());
   return print_with_homes(session, client, *added,
                           fmt::format("This cluster {} pulls from {}, which knows it as {}.",
@@ -82,7 +87,7 @@ ExitCode set_link(Session& session, api::Client& client, const LinkArguments& ar
     return report_usage("give new addresses or --link-login after 'link set SITE'");
   const auto source = read_link_source(arguments);
   if (!source) return report_usage("--link-login: " + source.error().message);
-  const auto set = api::Links(client).set(arguments.name, *source);
+  const auto set = links_of(session, client).set(arguments.name, *source);
   if (!set) return report_link_error(set.error());
   return print_link_result(session, *set,
                            set->changed ? "The link is changed." : "The link had these settings already.");
@@ -123,7 +128,7 @@ ExitCode promote_site(Session& session, api::Client& client, const LinkArguments
       return report_usage("name the buckets to promote, or give --all or --from SITE");
     options.buckets = {session.settings.bucket};
   }
-  const auto promoted = api::Links(client).promote(options);
+  const auto promoted = links_of(session, client).promote(options);
   if (!promoted) return report_link_error(promoted.error());
   if (!promoted->changed) return print_link_result(session, *promoted, "This site was the home already.");
   return print_with_homes(

@@ -57,11 +57,13 @@ void print_differences(const api::LinkComparison& total, bool repairs) {
 }  // namespace
 
 ExitCode wait_for_links(Session& session, api::Client& client, const LinkArguments& arguments) {
+  const auto wait_max =
+      session.settings.timeout_chosen ? std::min(arguments.wait_max, session.settings.timeout) : arguments.wait_max;
   const auto began = std::chrono::steady_clock::now();
   const auto has_time = [&] {
-    return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) < arguments.wait_max;
+    return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) < wait_max;
   };
-  const auto timeout = std::clamp(arguments.wait_max, 1000ms, wait_call_max);
+  const auto timeout = std::clamp(wait_max, 1000ms, wait_call_max);
   Progress progress("partitions", 3s);
   auto reached = api::Links(client).wait(arguments.name, {}, timeout);
   while (reached && !reached->pending.empty() && has_time()) {
@@ -82,7 +84,7 @@ ExitCode verify_link(Session& session, api::Client& client, const LinkArguments&
   Progress progress("keys", 3s);
   api::LinkComparison total;
   do {
-    const auto part = api::Links(client).verify(arguments.name, total.cursor, arguments.repair);
+    const auto part = links_of(session, client).verify(arguments.name, total.cursor, arguments.repair);
     if (!part) {
       progress.clear();
       const std::string advice = total.cursor.empty() ? "" : "; check 'kvcli link list', and verify again";
