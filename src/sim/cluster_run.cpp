@@ -17,12 +17,6 @@ namespace {
 constexpr Duration supervision_period = 1s;
 constexpr Duration watch_every = 50ms;
 
-void drop_since(Instant since, std::vector<Violation>& violations, const std::function<Instant(OpId)>& end_of) {
-  std::erase_if(violations, [&](const Violation& one) {
-    return std::ranges::any_of(one.ops, [&](OpId id) { return end_of(id) >= since; });
-  });
-}
-
 }  // namespace
 
 ClusterRun::ClusterRun(const TrialConfig& config, Setting setting, WorldConfig world, History& history,
@@ -236,8 +230,7 @@ void ClusterRun::describe(Ending& ending, Queries& queries) {
   const std::size_t replicas = setting_.changes_replica_count || lists_grow ? 3 : config_.replicas;
   ending.sites.emplace_back(setting_.ring_changes ? replicas : std::min(replicas, setting_.hosts), world_.losses(),
                             moves_.moves(history_.keys(), world_.losses()), conditions_.calm());
-  ending.clocks.uncertainty = std::max(ending.clocks.uncertainty, conditions_.clocks().uncertainty);
-  std::ranges::copy(conditions_.clocks().faults, std::back_inserter(ending.clocks.faults));
+  ending.clocks.add(conditions_.clocks());
   std::ranges::copy(collections_.queries(), std::back_inserter(queries));
 }
 
@@ -258,23 +251,38 @@ void ClusterRun::conclude(Findings& findings) {
   }
 }
 
-void ClusterRun::excuse_split(Findings& findings, Instant end) {
+void ClusterRun::excuse_split(Findings& findings, const Ending& ending) {
   const auto split = lost_votes_.excused_split();
   if (!split) return;
   // The cluster then waits for its operator, so it does not recover.
   result_.coverage.excuse("one ring", Exemption::unnoticed_rollback);
-  result_.violations.clear();
-  std::erase_if(findings.of_disks, [](const Violation& one) { return one.rule == "one ring"; });
-  if (admins_.first_miss().value_or(end) >= *split)  // users are part of the ring
-    std::erase_if(findings.of_clients, [](const Violation& one) { return one.rule == "users kept"; });
-  drop_since(*split, findings.of_history, [this](OpId id) { return history_.ops[id].ended; });
-  drop_since(*split, findings.of_clients, [this](OpId id) { return history_.ops[id].ended; });
-  if (setting_.atomic)
-    drop_since(*split, findings.of_atomic_keys, [this](OpId id) { return atomics_.history()[id].ended(); });
+  const SiteIndex site = world_.config().site;
+  const auto drop = [site](std::vector<Violation>& violations, const auto& is_excused) {
+    std::erase_if(violations, [&](const Violation& one) { return one.site.value_or(site) == site && is_excused(one); });
+  };
+  const auto is_later = [&](const Violation& one) {
+    return std::ranges::any_of(one.ops, [&](OpId id) {
+      const Op& op = history_.ops[id];
+      return op.ended >= *split && ending.linkage.leads({site, op.site});
+    });
+  };
+  const auto is_later_about_users = [&](const Violation& one) {  // they are part of the ring
+    return (one.rule == "users kept" && admins_.first_miss().value_or(ending.at) >= *split) ||
+           (one.rule == "revocation" && admins_.first_intrusion() >= split);
+  };
+  drop(result_.violations, [](const Violation&) { return true; });
+  drop(findings.of_disks, [](const Violation& one) { return one.rule == "one ring"; });
+  drop(findings.of_history, is_later);
+  drop(findings.of_clients, is_later);
+  drop(findings.of_clients, is_later_about_users);
+  drop(findings.of_atomic_keys, [&](const Violation& one) {
+    return std::ranges::any_of(one.ops, [&](OpId id) { return atomics_.history()[id].ended() >= *split; });
+  });
 }
 
 void ClusterRun::report(std::vector<Violation> found, std::vector<Violation>& to) const {
   for (Violation& one : found) {
+    one.site = world_.config().site;
     if (config_.sites) one.what = fmt::format("site {}: {}", world_.config().site, one.what);
     to.push_back(std::move(one));
   }

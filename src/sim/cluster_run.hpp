@@ -58,11 +58,13 @@ class ClusterRun {
   void describe(Ending& ending, Queries& queries);
   /// Adds the monitors' violations to the findings, and their counts to the result.
   void conclude(Findings& findings);
-  /// Removes the violations that follow from two rings which no node could have prevented.
-  void excuse_split(Findings& findings, Instant end);
+  /// Removes the violations that follow from two rings which no node could have prevented. Those that another site has
+  /// found by itself stay.
+  void excuse_split(Findings& findings, const Ending& ending);
 
   World& world() { return world_; }
   FileClients& files() { return files_; }
+  Clocks clocks() const { return conditions_.clocks(); }
   const LostVotes& lost_votes() const { return lost_votes_; }
   const AtomicHistory& atomic_history() const { return atomics_.history(); }
   std::string operators_log() const { return maintenance_ ? maintenance_->log() : ""; }

@@ -191,14 +191,18 @@ Result<> LinkRun::verify_link(Route route) {
 void LinkRun::verify() {
   insist("liveness", "a suspension ends by itself", [this] { return find_suspension(); });
   SiteIndex home = 0;
-  insist("liveness", "a home takes writes", [&]() -> Result<> {
+  insist("liveness", "one site takes writes", [&]() -> Result<> {
+    std::size_t homes = 0;
     std::string refusals;
-    for (home = 0; home < setting_.sites; ++home) {
-      const AtomicOp put = homes_.run(home, {.kind = AtomicOp::Kind::put});
-      if (put.answer.applied) return {};
+    for (SiteIndex site = 0; site < setting_.sites; ++site) {
+      const AtomicOp put = homes_.run(site, {.kind = AtomicOp::Kind::put, .key = HomeClients::spare_key});
       refusals += put.attempts.back().words + ". ";
+      if (!put.answer.applied) continue;
+      home = site;
+      ++homes;
     }
-    return fail(ErrorCode::unavailable, refusals);
+    if (homes == 1) return {};
+    return fail(ErrorCode::unavailable, fmt::format("{} do. {}", homes, refusals));
   });
   for (const Route route : setting_.links)
     if (route.from == home) insist("copies", title_of("the copy", route), [&] { return homes_.compare(route); });
@@ -207,8 +211,16 @@ void LinkRun::verify() {
   insist("liveness", title_of("link verify", route), [&] { return verify_link(route); });
 }
 
-std::string LinkRun::check(const AtomicTolerance& tolerance, const std::vector<Fault>& faults, Verdict& verdict) {
-  const AtomicHistory history = homes_.history();
+std::string LinkRun::check(const Clocks& clocks, const std::vector<Instant>& votes_lost, const std::vector<Fault>& faults, Verdict& verdict) {
+  AtomicHistory history = homes_.history();
+  AtomicTolerance tolerance{clocks};
+  Instant lost_at_home = votes_lost.at(0);
+  for (const Promotion& one : homes_.promotions()) lost_at_home = std::min(lost_at_home, votes_lost.at(one.site));
+  for (std::size_t key = 0; key <= HomeClients::spare_key; ++key) tolerance.rollbacks[key] = lost_at_home;
+  // A site that has only ever had copies can spoil only its own reads.
+  std::erase_if(history, [&](const AtomicOp& op) {
+    return op.kind == AtomicOp::Kind::get && op.ended() >= votes_lost.at(op.site) && op.ended() < lost_at_home;
+  });
   Verdict own;
   check_homes(history, homes_.promotions(), worlds_.linkage(), tolerance, own);
   verdict.coverage.add(own.coverage);

@@ -24,10 +24,11 @@ class LinkRun {
   bool resume();
   /// Waits until all writes have crossed and the sites agree. Returns what their replicas then hold.
   Dump exchange(const std::set<std::size_t>& keys);
-  /// Demands that no suspension is left, that copies equal their home, and that `link verify` finds no difference.
+  /// Demands that no suspension is left, that there is one home and its copies equal it, and that `link verify` finds
+  /// no difference.
   void verify();
-  /// Applies the rules for homes. Returns the story of the first violation.
-  std::string check(const AtomicTolerance& tolerance, const std::vector<Fault>& faults, Verdict& verdict);
+  /// Applies the rules for homes. Returns the story of the first violation. `votes_lost` is LostVotes::since() by site.
+  std::string check(const Clocks& clocks, const std::vector<Instant>& votes_lost, const std::vector<Fault>& faults, Verdict& verdict);
   /// Adds the layout of the sites, and the commands that have succeeded.
   void count(PathCounts& paths) const;
   /// Returns the sites, the waits and the suspensions, for the story of a failure.

@@ -103,12 +103,17 @@ class Trial {
     Ending ending{.holdings = end_.holdings, .owings = end_.owings, .at = end_.at, .linkage = worlds_.linkage()};
     Queries queries;
     for (ClusterRun& cluster : clusters_) cluster.describe(ending, queries);
+    for (SiteIndex site = 0; site < clusters_.size(); ++site) {
+      Clocks& clocks = ending.site_clocks.emplace_back();
+      for (SiteIndex other = 0; other < clusters_.size(); ++other)
+        if (ending.linkage.leads({other, site})) clocks.add(clusters_[other].clocks());
+    }
     Verdict verdict;
     check_with_queries(history_, queries, ending, verdict);
     result_.coverage.add(verdict.coverage);
     Findings findings{.of_history = verdict.take()};
     for (ClusterRun& cluster : clusters_) cluster.conclude(findings);
-    for (ClusterRun& cluster : clusters_) cluster.excuse_split(findings, end_.at);
+    for (ClusterRun& cluster : clusters_) cluster.excuse_split(findings, ending);
 
     // The causes before the consequences.
     std::vector<Violation>& all = result_.violations;
@@ -124,13 +129,10 @@ class Trial {
   }
 
   void check_homes(const Clocks& clocks) {
-    Instant votes_lost = unbounded;
-    for (const ClusterRun& cluster : clusters_)
-      for (const auto& [key, since] : cluster.lost_votes().atomic_keys()) votes_lost = std::min(votes_lost, since);
-    AtomicTolerance tolerance{clocks};
-    for (std::size_t key = 0; key < HomeClients::keys; ++key) tolerance.rollbacks[key] = votes_lost;
+    std::vector<Instant> votes_lost;
+    for (const ClusterRun& cluster : clusters_) votes_lost.push_back(cluster.lost_votes().since());
     Verdict verdict;
-    const std::string story = links_->check(tolerance, faults_in_order(), verdict);
+    const std::string story = links_->check(clocks, votes_lost, faults_in_order(), verdict);
     if (is_sound()) result_.story = story;
     result_.coverage.add(verdict.coverage);
     std::ranges::move(verdict.take(), std::back_inserter(result_.violations));

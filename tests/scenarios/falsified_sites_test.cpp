@@ -241,6 +241,28 @@ TEST_CASE_FIXTURE(SitesHistory, "the rollback of a copy excuses no loss at the h
   CHECK(atomic(0, finds(10)) == "");
 }
 
+TEST_CASE_FIXTURE(SitesHistory, "a new home is never stale, and its former home only until a wait") {
+  record(0, writes(10));
+  record(0, writes(20));
+  promotions.push_back({1, now});
+  CHECK(atomic(1, finds(10)) == "");
+  promotions.back().moved_by = now;
+  CHECK(atomic(1, finds(10)) == "homes");
+  record(1, writes(30, 20));
+  CHECK(atomic(0, finds(20)) == "");
+  wait({1, 0});
+  CHECK(atomic(0, finds(20)) == "homes");
+}
+
+TEST_CASE_FIXTURE(SitesHistory, "wrong clocks excuse an early expiry only at their sites") {
+  add(0, {.kind = Op::Kind::put, .ttl = 1min});
+  const Clocks wrong{.faults = {{Exemption::wrong_clocks, {}, unbounded, 1h}}};
+  ending.site_clocks = {{}, {}, wrong};
+  CHECK(read(0, {}) != "");
+  ending.site_clocks = {wrong, wrong, {}};
+  CHECK(read(0, {}) == "");
+}
+
 TEST_CASE_FIXTURE(SitesHistory, "only a forced promotion may lose a write, and even then versions grow") {
   record(0, writes(10));
   record(0, writes(20));

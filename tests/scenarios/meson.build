@@ -124,6 +124,6 @@ foreach name, seed : {
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
-# An unnoticed rollback splits one site's ring. The trial then waits for its links before it has chosen one of the rings.
-test('linked sites converge after a site had two rings', kvsim, args: ['--sites', '--seed', '1328'],
-  suite: ['scenarios', 'deep', 'known_fault'], timeout: 300)
+# An unnoticed rollback splits one site's ring, in which a removed user then lives on.
+test('a linked site with two rings spoils no other', kvsim, args: ['--sites', '--seed', '1328'],
+  suite: ['scenarios', 'deep'], timeout: 300)

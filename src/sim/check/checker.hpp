@@ -25,6 +25,8 @@ struct Ending {
   Calm calm{};
   std::vector<Promises> sites{};  ///< of linked clusters, in place of `replicas`, `losses`, `moves` and `calm`
   Linkage linkage{};
+  /// By site, in place of `clocks`: its own, and those of the sites whose writes reach it.
+  std::vector<Clocks> site_clocks{};
 };
 
 /// Holds a run against what Starling promises about one key at a time. A is what was acknowledged, I

@@ -32,6 +32,12 @@ struct Clocks {
            std::max(error(Exemption::two_clocks, from, to, allowed), error(Exemption::wrong_clocks, from, to, allowed));
   }
 
+  /// Adds the clocks of another site.
+  void add(const Clocks& other) {
+    uncertainty = std::max(uncertainty, other.uncertainty);
+    faults.insert(faults.end(), other.faults.begin(), other.faults.end());
+  }
+
   Duration uncertainty{};  ///< of setting and testing together, on a network without faults
   std::vector<Fault> faults{};
 

@@ -21,7 +21,7 @@ bool may_be_outrun(const KeyHistory& key, OpId write, Instant deadline, const Op
 class Lifetime {
  public:
   Lifetime(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed)
-      : key_(key), put_(put), read_(read), allowed_(allowed), sources_{put} {
+      : key_(key), put_(put), read_(read), clocks_(key.clocks(read.site)), allowed_(allowed), sources_{put} {
     for (const OpId id : key.touches()) {
       const Op& touch = key.op(id);
       if (key.may_arrive(id, read.site) > read.ended || key.lands_by(id, allowed) < key.may_arrive(put, touch.site))
@@ -43,7 +43,7 @@ class Lifetime {
     return std::ranges::any_of(sources_, [&](OpId id) {
       const Op& source = key_.op(id);
       if (!source.ttl) return false;
-      const Instant deadline = source.began + *source.ttl - key_.clocks().early(source.began, read_.ended, allowed_);
+      const Instant deadline = source.began + *source.ttl - clocks_.early(source.began, read_.ended, allowed_);
       return read_.ended >= deadline && !is_superseded(id, deadline);
     });
   }
@@ -54,8 +54,8 @@ class Lifetime {
     const Op& source = key_.op(id);
     const Instant set_by = key_.lands_by(id, allowed_);
     return source.ttl && set_by != unbounded &&
-           from > set_by + *source.ttl + key_.clocks().late(source.began, set_by, allowed_) +
-                      key_.clocks().late(from, to, allowed_);
+           from > set_by + *source.ttl + clocks_.late(source.began, set_by, allowed_) +
+                      clocks_.late(from, to, allowed_);
   }
 
   /// Returns whether a touch that ended before `by` has certainly replaced the deadline that `source` gave.
@@ -72,6 +72,7 @@ class Lifetime {
   const KeyHistory& key_;
   OpId put_;
   const Op& read_;
+  const Clocks& clocks_;
   Exemptions allowed_;
   std::vector<OpId> sources_;  ///< the put, and the touches that may have found it alive
 };

@@ -25,7 +25,9 @@ class KeyHistory {
   const History& history() const { return history_; }
   std::size_t sites() const { return sites_.size(); }
   const Linkage& linkage() const { return ending_.linkage; }
-  const Clocks& clocks() const { return ending_.clocks; }
+  const Clocks& clocks(SiteIndex site) const {
+    return ending_.site_clocks.empty() ? ending_.clocks : ending_.site_clocks.at(site);
+  }
   const Calm& calm(SiteIndex site) const { return sites_[site].calm(); }
 
   // Each by its start. Refused operations are left out.

@@ -15,7 +15,7 @@ namespace {
 bool must_win(const KeyHistory& key, OpId later, OpId shown, const Op& read, Exemptions allowed) {
   const Op& winner = key.op(later);
   // A hybrid clock passes an error on to later writes, so every clock fault so far counts.
-  const Duration error = 2 * key.clocks().late({}, winner.ended, allowed);
+  const Duration error = 2 * key.clocks(read.site).late({}, winner.ended, allowed);
   if (winner.began <= key.lands_by(shown, allowed) + error || !key.is_shown_to(read, later, allowed)) return false;
   if (key.op(shown).may_be_twice() && allowed.has(Exemption::late_attempt)) return false;
   const auto may_remove_winner = [&](OpId id) {
@@ -81,9 +81,20 @@ class HomeCheck {
 
   /// Returns the time before which all writes are known at the site of the read.
   Instant fresh_since(const AtomicOp& read) const {
-    Instant since = fresh_since(read, 0);
+    Instant since = std::min(fresh_since(read, 0), fresh_from_promotions(read, {}));
+    // A new home has all writes of the former homes.
     for (const Promotion& one : promotions_)
-      if (one.began <= read.ended()) since = std::min(since, fresh_since(read, one.site));
+      if (one.moved_by < read.began())
+        if (const Instant later = fresh_from_promotions(read, one.began); later >= one.moved_by)
+          since = std::max(since, later);
+    return since;
+  }
+
+  /// Returns that time for the writes of the sites that may have become the home after `from`.
+  Instant fresh_from_promotions(const AtomicOp& read, Instant from) const {
+    Instant since = unbounded;
+    for (const Promotion& one : promotions_)
+      if (one.moved_by >= from && one.began <= read.ended()) since = std::min(since, fresh_since(read, one.site));
     return since;
   }
 

@@ -15,7 +15,8 @@ void check_later_wins(const KeyHistory& key, Verdict& verdict);
 struct Promotion {
   SiteIndex site{};
   Instant began;
-  bool forced{};
+  bool forced{};                 ///< unless its reply has said that it needed no force
+  Instant moved_by = unbounded;  ///< when its reply said that the home had moved
 };
 
 /// Judges the atomic keys of one bucket that clients use at all sites. Each put must have a value of its own.

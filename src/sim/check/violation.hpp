@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -17,6 +18,7 @@ struct Violation {
   std::string what;
   std::size_t key{};
   std::set<std::size_t> ops{};  ///< the operations that show it, where the rule knows them
+  std::optional<std::size_t> site{};  ///< of linked clusters: the one whose own monitors have found it
 };
 
 /// Of each rule and key the first violation; the others seldom tell more.

@@ -51,7 +51,14 @@ AtomicOp HomeClients::run(SiteIndex site, AtomicOp op) {
 
 void HomeClients::promote(SiteIndex site, bool force, const LinkedWorlds::Done& done) {
   promotions_.push_back({site, worlds_.now(), force});
-  worlds_.command(site, port::PromoteRequest{.buckets = {Bytes(bucket)}, .force = force, .timeout = 20s}, done);
+  const auto on_reply = [this, done, index = promotions_.size() - 1](const Result<port::ClientReply>& reply) {
+    if (!reply) return done(std::unexpected(reply.error()));
+    const auto& promoted = std::get<port::PromoteReply>(*reply);
+    promotions_[index].forced = promoted.forced;
+    if (promoted.changed) promotions_[index].moved_by = worlds_.now();
+    done({});
+  };
+  worlds_.ask(site, port::PromoteRequest{.buckets = {Bytes(bucket)}, .force = force, .timeout = 20s}, on_reply);
 }
 
 Result<> HomeClients::compare(Route route) {

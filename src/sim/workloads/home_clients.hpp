@@ -15,6 +15,7 @@ class HomeClients {
  public:
   static constexpr BytesView bucket = "moving";
   static constexpr std::size_t keys = 4;
+  static constexpr std::size_t spare_key = keys;  ///< neither start() nor compare() uses it
 
   /// All sites must be attached.
   HomeClients(LinkedWorlds& worlds, std::uint64_t seed);

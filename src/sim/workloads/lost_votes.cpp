@@ -26,18 +26,19 @@ bool may_go_unnoticed(const Fault& copy, const std::map<std::size_t, Fault>& fau
 void LostVotes::on_copy(const Fault& copy, const std::map<std::size_t, Fault>& faults, const AtomicWorkload& atomics) {
   const ring::Ring* ring = moves_.ring_of(forgetful_);
   if (ring == nullptr || !may_go_unnoticed(copy, faults)) return;
-  may_be_lost_ = true;
+  const Instant lost = copy.kind == FaultKind::clone ? copy.begins : copy.ends;
+  since_ = std::min(since_, lost);
   for (std::size_t key = 0; key < AtomicWorkload::keys; ++key) {
     if (!ring->owns(world_.host(forgetful_).id(), ring->partition_of(atomics.token_of(key)))) continue;
     Instant& since = atomic_keys_.try_emplace(key, unbounded).first->second;
-    since = std::min(since, copy.kind == FaultKind::clone ? copy.begins : copy.ends);
+    since = std::min(since, lost);
   }
 }
 
 void LostVotes::on_second_ring(HostIndex saver) {
   if (split_) return;
   split_ = world_.now();
-  split_unwitnessed_ = may_be_lost_;
+  split_unwitnessed_ = since_ != unbounded;
   const Instant since = world_.now() - Grace::settled;
   const ring::Ring* before = moves_.ring_of(saver);
   for (HostIndex host = 0; before != nullptr && host < world_.hosts(); ++host)

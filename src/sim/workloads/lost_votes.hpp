@@ -23,6 +23,8 @@ class LostVotes {
 
   /// Returns the atomic keys that may have lost votes, and since when.
   const std::map<std::size_t, Instant>& atomic_keys() const { return atomic_keys_; }
+  /// Returns since when any vote may be lost, or `unbounded`.
+  Instant since() const { return since_; }
   /// Returns when the ring split, if no node could have prevented that and the nodes have reported it.
   std::optional<Instant> excused_split() const;
 
@@ -32,7 +34,7 @@ class LostVotes {
   const MoveWatch& moves_;
   HostIndex forgetful_;
   std::map<std::size_t, Instant> atomic_keys_;
-  bool may_be_lost_{};
+  Instant since_ = unbounded;
   std::optional<Instant> split_;
   bool split_unwitnessed_{};
 };

@@ -25,7 +25,12 @@ void RemovedUsers::add(std::string name, Epoch epoch, Instant until) {
 
 void RemovedUsers::inspect(const ring::Policy& policy) {
   if (policy.find(intruded_name) != nullptr || policy.buckets.contains(intruded_name))
-    verdict_.report("revocation", 0, "a removed administrator has changed the policy");
+    report("a removed administrator has changed the policy");
+}
+
+void RemovedUsers::report(std::string what) {
+  if (!first_intrusion_) first_intrusion_ = world_.now();
+  verdict_.report("revocation", 0, std::move(what));
 }
 
 void RemovedUsers::act(Instant until) {
@@ -54,9 +59,7 @@ void RemovedUsers::try_data(const Removed& user, Host& host) {
   const ring::Key key = *ring::Key::make("", "any");
   if (admits(host, hash_token(user.name), {&gateway::method_named("kv.get"), {}, gateway::op::Get{key}}) ||
       admits(host, hash_token(user.name), {&gateway::method_named("kv.put"), {}, gateway::op::Put{key}}))
-    verdict_.report(
-        "revocation", 0,
-        fmt::format("n{} serves {} {} ms after the removal", host.index(), user.name, (world_.now() - user.at) / 1ms));
+    report(fmt::format("n{} serves {} {} ms after the removal", host.index(), user.name, (world_.now() - user.at) / 1ms));
 }
 
 void RemovedUsers::try_change(const Removed& user, Host& host) {
@@ -77,7 +80,7 @@ void RemovedUsers::try_change(const Removed& user, Host& host) {
   verdict_.coverage.judge("revocation");
   const auto judge = [this, what = fmt::format("{} was removed, and then ran {} at n{}", user.name, method,
                                                host.index())](const std::optional<Results>& reply) {
-    if (reply && !std::holds_alternative<port::Failure>(reply->outcome)) verdict_.report("revocation", 0, what);
+    if (reply && !std::holds_alternative<port::Failure>(reply->outcome)) report(what);
   };
   administer(host, method, request, judge, hash_token(user.name));
 }

@@ -21,6 +21,8 @@ class RemovedUsers {
   void add(std::string name, Epoch epoch, Instant until);
   /// Reports any change of theirs in a policy.
   void inspect(const ring::Policy& policy);
+  /// Returns when the rule was first broken.
+  std::optional<Instant> first_intrusion() const { return first_intrusion_; }
 
  private:
   struct Removed {
@@ -32,11 +34,13 @@ class RemovedUsers {
   void act(Instant until);
   void try_data(const Removed& user, Host& host);
   void try_change(const Removed& user, Host& host);
+  void report(std::string what);
 
   World& world_;
   Random random_;
   Verdict& verdict_;
   std::vector<Removed> removed_;
+  std::optional<Instant> first_intrusion_;
 };
 
 }  // namespace starling::sim
