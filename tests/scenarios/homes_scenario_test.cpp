@@ -266,6 +266,7 @@ TEST_CASE_FIXTURE(HomesScene, "a site must declare a bucket's atomic items befor
 
 TEST_CASE("a bucket's first atomic key survives if it is written while the link is added") {
   for (const SiteIndex writer : {0, 1}) {
+    int acknowledged = 0;
     for (const Duration delay : {500ms, 700ms, 900ms, 1100ms}) {
       HomesScene scene;
       scene.wan().round_trip = 200ms;
@@ -277,7 +278,9 @@ TEST_CASE("a bucket's first atomic key survives if it is written while the link 
       scene.run_for(5s);
       scene.link_all();
       for (const SiteIndex at : {0, 1}) CHECK((!written || scene.read(at, scene.key("k")).found()));
+      acknowledged += written ? 1 : 0;
     }
+    CHECK(acknowledged > 0);
   }
 }
 
@@ -311,16 +314,19 @@ TEST_CASE("a first copy loads few partitions at a time") {
   HomesScene scene(2, config);
   scene.wan().round_trip = 160ms;
   for (int n = 0; n < 600; ++n) scene.write(0, scene.key(std::to_string(n)), Bytes(20'000, 'x'));
+  std::ptrdiff_t most_loading = 0;
   scene.wan().delay_of_answer = [&](BytesView payload) {
     const auto answer = wire::decode_site_message(payload).value();
     if (const auto* reply = std::get_if<wire::SiteChangesReply>(&answer.message)) {
       const auto is_loading = [](const wire::PartitionChanges& page) { return !page.reached.empty(); };
-      CHECK(std::ranges::count_if(reply->partitions, is_loading) <= 16);
+      most_loading = std::max(most_loading, std::ranges::count_if(reply->partitions, is_loading));
     }
     return 2s;  // keeps the replies small
   };
   REQUIRE(scene.link({0, 1}));
   scene.run_for(60s);
+  CHECK(most_loading > 0);
+  CHECK(most_loading <= 16);
 }
 
 TEST_CASE_FIXTURE(HomesScene, "verify does not take a busy key for crossing while its link is suspended") {

@@ -1,5 +1,7 @@
 #include <algorithm>
 
+#include "causal/codec.hpp"
+#include "causal/fork_mark.hpp"
 #include "format/large/entry.hpp"
 #include "link_pull_scene.hpp"
 #include "wire/site_codec.hpp"
@@ -372,6 +374,18 @@ TEST_CASE("clusters that cannot be linked are refused with the reason, and stay 
   CHECK(scene.link({0, 1}).error().message.contains("different writes with the same id"));
   for (const SiteIndex at : {0, 1, 2})
     CHECK(scene.request<port::LinkWaitReply>(at, port::LinkWaitRequest{}).error().code == ErrorCode::not_found);
+}
+
+TEST_CASE("a fork whose dots may be those of its origin is refused at either end, also once it is linked") {
+  PullScene scene(1, 3);
+  REQUIRE(scene.link({0, 2}));
+  const causal::Object marked = causal::put({}, {}, {.dot = causal::fork_mark, .value = "v"});
+  REQUIRE(scene.request<port::PutReply>(0, port::RestoreRequest{scene.named(0), causal::encode(marked)}));
+  CHECK(scene.link({0, 1}).error().message.contains("the other site was forked before release 0.5.0"));
+  CHECK(scene.link({1, 0}).error().message.contains("this cluster was forked before release 0.5.0"));
+  scene.run_for(30s);
+  CHECK(scene.request<port::LinkWaitReply>(2, port::LinkWaitRequest{}).error().message.contains("was forked"));
+  CHECK(scene.values(2, scene.named(0)).empty());
 }
 
 }  // namespace

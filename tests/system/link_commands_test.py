@@ -1,9 +1,11 @@
 """The commands of `kvcli link` and `kvcli feed`, as an operator uses them."""
 
 import json
+import re
 import shlex
 import socket
 import tomllib
+import urllib.request
 
 import harness
 import sites_harness
@@ -43,6 +45,25 @@ class LinkCommands(sites_harness.SitesTest):
         self.assertRegex(east.kvcli("link", "remove", "west", "--direction", "from").stdout,
                          "with --direction to.*writes all its atomic keys")
         self.assertEqual(east.kvcli("atomic", "add", "visits").stdout.strip(), "2")
+
+    def test_the_metrics_and_the_status_show_a_lag_and_other_defaults(self):
+        west, east = self.sites(size=1, secured=False)
+
+        def metric(site, name):
+            with urllib.request.urlopen(f"http://{site.members[0].settings['listen.http']}/metrics") as answer:
+                return float(re.search(rf"(?m)^starling_link_{name}{{.*}} (.*)$", answer.read().decode())[1])
+
+        west.kvcli("bucket", "set", "profiles", "--conflicts", "latest")
+        self.assertIn("'profiles' has other defaults", east.kvcli("link", "add", "west", west.link_address()).stdout)
+        east.wait()
+        self.wait_until(lambda: "other defaults for the bucket 'profiles'" in east.kvcli("status").stdout)
+        self.assertEqual(metric(east, "suspended"), 0)
+        with west.relay.cut():
+            west.put("key", "value")
+            self.wait_until(lambda: metric(east, "lag_seconds") > 6 and metric(west, "lag_bytes") > 0)
+        self.wait_until(lambda: metric(east, "lag_seconds") < 6 and metric(west, "lag_bytes") == 0)
+        east.kvcli("link", "suspend", "west")
+        self.wait_until(lambda: metric(east, "suspended") == 1)
 
     def test_the_audit_log_names_a_reader_once_and_nothing_shows_the_login(self):
         audit = self.root / "audit.log"
