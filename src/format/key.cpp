@@ -30,7 +30,7 @@ Result<> check_item(BytesView bucket, BytesView collection, BytesView sort_key) 
   return check(bucket, sort_key);
 }
 
-Key placed(Bytes bytes) {
+Key placed(Bytes&& bytes) {
   const Token token = token_of(bytes);
   return {.bytes = std::move(bytes), .token = token};
 }
@@ -59,7 +59,7 @@ Result<Key> Key::make_atomic(BytesView bucket, BytesView key) {
 
 Result<Key> Key::make_item(BytesView bucket, BytesView collection, BytesView sort_key) {
   if (auto checked = check_item(bucket, collection, sort_key); !checked) return std::unexpected(checked.error());
-  return placed(collection_prefix(bucket, collection).append(sort_key));
+  return placed(std::move(collection_prefix(bucket, collection).append(sort_key)));
 }
 
 Key Key::atomic_item() const { return placed(with_item_kind(bytes, true)); }

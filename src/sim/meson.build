@@ -9,7 +9,7 @@ core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash
 sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [
-    base_lib, format_lib, ring_lib, wire_lib, port_lib, node_sound, sites_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
+    base_lib, format_lib, lease_lib, ring_lib, wire_lib, port_lib, node_sound, sites_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
     redis_format_lib, redis_lua_lib, redis_lib,
     causal_sound, storage_sound, links_sound, request_protocols_sound, cluster_protocols_sound]
   core_objects += room.extract_all_objects(recursive: false)

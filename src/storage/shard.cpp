@@ -329,15 +329,14 @@ void Shard::keep_digest(Token token, const causal::Object& object) {
 /// What fill() restores needs no row: nothing lives, and every write that ever did is in `seen`.
 Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   const auto& [partition, key, exists, share, asked_for, can_wait] = place;
+  Slot& slot = this->slot(partition);
   if (asked_for && !planted(Bug::digest_outdated)) keep_digest(key.token, stripped);
-  if (!stripped.context.empty())
-    slot(partition).unreceived.on_stored(stripped.context, slot(partition).state.seen(), replaced_.now_ms());
-  if (!item_changes_.empty()) item_changes_.record(key, stripped, slot(partition).state.seen(), replaced_.now_ms());
+  if (!stripped.context.empty()) slot.unreceived.on_stored(stripped.context, slot.state.seen(), replaced_.now_ms());
+  if (!item_changes_.empty()) item_changes_.record(key, stripped, slot.state.seen(), replaced_.now_ms());
   if (!changes_.empty()) changes_.record(partition, key, stripped, origin_, replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());
   if (share) {
-    Slot& slot = this->slot(partition);
     const RowShare after = stays ? share_of(key.token, stripped) : RowShare{};
     slot.index->change(key, *share, after);
     if (after.sum != share->sum) slot.recent.add(key.token, after.sum, slot.index->tree().live());

@@ -137,11 +137,12 @@ bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
 }
 
 causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Object&& base) {
-  causal::PartitionState& state = slot(put.partition).state;
+  Slot& slot = this->slot(put.partition);
+  causal::PartitionState& state = slot.state;
   const std::uint64_t request = put.sibling.request;
   const std::uint64_t hlc = put.sibling.hlc;
   const bool found_nothing = put.repeat && put.sibling.tombstone && (put.sibling.flags & causal::touch_flag) != 0;
-  replaced_.look_at(slot(put.partition).life, put.key, stored, base);
+  replaced_.look_at(slot.life, put.key, stored, base);
   if (request != 0 && !names_single_write(request)) {
     // Such an id may be reused on purpose: to set an expired value again, or to overwrite the value's siblings.
     const auto earlier =
@@ -168,7 +169,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
   if (outcome.repeated) return outcome;
   if (outcome.filled.siblings.size() > 1) causal::remove_obsolete_touches(outcome.filled, outcome.dot);
   replaced_.settle(outcome.filled);
-  replaced_.spill(slot(put.partition).life, put.key, outcome.filled);
+  replaced_.spill(slot.life, put.key, outcome.filled);
   return outcome;
 }
 
@@ -300,7 +301,8 @@ Result<std::vector<bool>> Shard::may_be_there(const std::vector<ScannedRow>& row
 
 Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key& key, causal::Object&& object,
                                          Incoming incoming) {
-  const auto suffices = [&](const auto& row) { return replaces_all(object, row, slot(partition).state.seen()); };
+  Slot& slot = this->slot(partition);
+  const auto suffices = [&](const auto& row) { return replaces_all(object, row, slot.state.seen()); };
   auto found =
       incoming == Incoming::of_many_new ? Outcome<Stored>(Stored{}) : load(partition, key, std::cref(suffices));
   stop_deferring();
@@ -309,7 +311,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   auto& [stored, exists, is_outline] = **found;
   if (!exists && object.live() && !engine_->index_usage().admits_replication())
     return Result<MergeAnswer>(fail(ErrorCode::disk_full, index_full_message));
-  if (auto can = check_join(stored, slot(partition).state.seen(), object); !can)
+  if (auto can = check_join(stored, slot.state.seen(), object); !can)
     return Result<MergeAnswer>(std::unexpected(std::move(can.error())));
 
   Place place = place_of(partition, key, stored, exists);
@@ -319,8 +321,8 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   auto guarded = guard_row(place, stored, object, incoming);
   if (!guarded) return std::unexpected(std::move(guarded.error()));
   if (*guarded) return **std::move(guarded);
-  causal::PartitionState& state = slot(partition).state;
-  replaced_.look_at(slot(partition).life, key, stored, object);
+  causal::PartitionState& state = slot.state;
+  replaced_.look_at(slot.life, key, stored, object);
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
   const bool confirms_deadlines = !unread_.contains(partition) && !has_unseen_touch(stored, object.context);
@@ -344,7 +346,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
                            .authoritative = outcome.filled.siblings.empty()};
   if ((answer.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
   if (answer.changed) {
-    replaced_.spill(slot(partition).life, key, outcome.filled);
+    replaced_.spill(slot.life, key, outcome.filled);
     if (auto kept = strip_and_keep(place, outcome.filled); !kept) return std::unexpected(std::move(kept.error()));
   }
   return answer;
