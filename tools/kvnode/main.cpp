@@ -57,7 +57,8 @@ int main(int argc, char** argv) {
   std::optional<std::string> file;
   bool print_config = false;
   app.add_option("--config", file, "The configuration file, in TOML")->type_name("FILE");
-  app.add_flag("--print-config", print_config, "Print the effective configuration with comments, and exit");
+  app.add_flag("--print-config", print_config, "Print the effective configuration with comments, and exit")
+      ->option_text(" ");  // in place of the list of flags that it excludes
   std::optional<starling::runtime::EngineKind> convert_to;
   const std::map<std::string, starling::runtime::EngineKind> engines{{"sqlite", starling::runtime::EngineKind::sqlite},
                                                                      {"log", starling::runtime::EngineKind::log}};
@@ -67,7 +68,8 @@ int main(int argc, char** argv) {
       ->option_text("sqlite|log");
   bool check = false;
   app.add_flag("--check", check, "Check the settings and the keys and certificates that they name, and exit")
-      ->excludes("--print-config", "--convert-storage");
+      ->excludes("--print-config", "--convert-storage")
+      ->option_text(" ");
   bool restored = false;
   app.add_flag("--restored", restored,
                "The data directory is a snapshot or an old copy: catch up with the other replicas before answering "
