@@ -155,10 +155,6 @@ std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
                      time.ago(copied_ms) / 1000 + 1);
 }
 
-Source source_of(const ring::Link& link) {
-  return {link.name, link.cluster, {link.addresses, link.login, link.members}};
-}
-
 class Promotion : public std::enable_shared_from_this<Promotion> {
  public:
   Promotion(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then)

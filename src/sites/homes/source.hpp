@@ -5,6 +5,15 @@
 
 #include "base/ids.hpp"
 #include "port/sites.hpp"
+#include "ring/sites.hpp"
+
+namespace starling::sites {
+
+inline port::SiteEndpoint endpoint_of(const ring::Link& link) {
+  return {.addresses = link.addresses, .login = link.login, .members = link.members};
+}
+
+}  // namespace starling::sites
 
 namespace starling::sites::homes {
 
@@ -14,6 +23,8 @@ struct Source {
   ClusterId id;
   port::SiteEndpoint endpoint;
 };
+
+inline Source source_of(const ring::Link& link) { return {link.name, link.cluster, endpoint_of(link)}; }
 
 /// This node's share of one link.
 struct Assignment {

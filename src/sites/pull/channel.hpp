@@ -6,13 +6,10 @@
 #include <utility>
 
 #include "feed/feed.hpp"
+#include "sites/homes/source.hpp"
 #include "sites/pull/window.hpp"
 
 namespace starling::sites {
-
-inline port::SiteEndpoint endpoint_of(const ring::Link& link) {
-  return {.addresses = link.addresses, .login = link.login, .members = link.members};
-}
 
 /// Returns whether a link cannot get past the error without an operator.
 bool is_refusal(const Error& error);

@@ -55,7 +55,7 @@ void Links::follow_policy() {
     std::shared_ptr<Link>& link = links_[named.cluster];
     if (!link) link = std::make_shared<Link>(feed_, named.cluster, large_rows_, homes_);
     link->keep_only(pulled_);
-    assignments.push_back({{named.name, named.cluster, endpoint_of(named)}, pulled_, !named.paused});
+    assignments.push_back({homes::source_of(named), pulled_, !named.paused});
   }
   for (const auto& [source, link] : former) link->close();
   homes_.poll(assignments);
