@@ -98,8 +98,8 @@ struct Promoted {
 /// client's timeout.
 class Links {
  public:
-  /// `timeout` applies to add(), set(), verify() and promote(), which ask the other site. Its default outlasts the node's
-  /// own attempts to reach that site, so that the node's more precise error arrives.
+  /// `timeout` applies to add(), set(), verify() and promote(), which ask the other site. Its default outlasts the
+  /// node's own attempts to reach that site, so that the node's more precise error arrives.
   explicit Links(Client& client, std::optional<std::chrono::milliseconds> timeout = {})
       : client_(client), site_timeout_(timeout.value_or(std::chrono::seconds(65))) {}
 

@@ -168,7 +168,8 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     } else if (!page.held && (!page.rows.empty() || !page.complete_to.empty())) {
       page.unconfirmed = true;  // the last writes of a failing site still cross
     } else {
-      partition.fail({ErrorCode::unavailable, fmt::format("partition {} lacks a majority at the other site", id.value)});
+      partition.fail(
+          {ErrorCode::unavailable, fmt::format("partition {} lacks a majority at the other site", id.value)});
     }
   }
 

@@ -211,7 +211,8 @@ void LinkRun::verify() {
   insist("liveness", title_of("link verify", route), [&] { return verify_link(route); });
 }
 
-std::string LinkRun::check(const Clocks& clocks, const std::vector<Instant>& votes_lost, const std::vector<Fault>& faults, Verdict& verdict) {
+std::string LinkRun::check(const Clocks& clocks, const std::vector<Instant>& votes_lost,
+                           const std::vector<Fault>& faults, Verdict& verdict) {
   AtomicHistory history = homes_.history();
   AtomicTolerance tolerance{clocks};
   Instant lost_at_home = votes_lost.at(0);

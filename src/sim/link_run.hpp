@@ -28,7 +28,8 @@ class LinkRun {
   /// no difference.
   void verify();
   /// Applies the rules for homes. Returns the story of the first violation. `votes_lost` is LostVotes::since() by site.
-  std::string check(const Clocks& clocks, const std::vector<Instant>& votes_lost, const std::vector<Fault>& faults, Verdict& verdict);
+  std::string check(const Clocks& clocks, const std::vector<Instant>& votes_lost, const std::vector<Fault>& faults,
+                    Verdict& verdict);
   /// Adds the layout of the sites, and the commands that have succeeded.
   void count(PathCounts& paths) const;
   /// Returns the sites, the waits and the suspensions, for the story of a failure.

@@ -54,8 +54,8 @@ class Lifetime {
     const Op& source = key_.op(id);
     const Instant set_by = key_.lands_by(id, allowed_);
     return source.ttl && set_by != unbounded &&
-           from > set_by + *source.ttl + clocks_.late(source.began, set_by, allowed_) +
-                      clocks_.late(from, to, allowed_);
+           from >
+               set_by + *source.ttl + clocks_.late(source.began, set_by, allowed_) + clocks_.late(from, to, allowed_);
   }
 
   /// Returns whether a touch that ended before `by` has certainly replaced the deadline that `source` gave.

@@ -59,7 +59,8 @@ void RemovedUsers::try_data(const Removed& user, Host& host) {
   const ring::Key key = *ring::Key::make("", "any");
   if (admits(host, hash_token(user.name), {&gateway::method_named("kv.get"), {}, gateway::op::Get{key}}) ||
       admits(host, hash_token(user.name), {&gateway::method_named("kv.put"), {}, gateway::op::Put{key}}))
-    report(fmt::format("n{} serves {} {} ms after the removal", host.index(), user.name, (world_.now() - user.at) / 1ms));
+    report(
+        fmt::format("n{} serves {} {} ms after the removal", host.index(), user.name, (world_.now() - user.at) / 1ms));
 }
 
 void RemovedUsers::try_change(const Removed& user, Host& host) {

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
+#include "feed/ask_members.hpp"
 #include "sites/commands/calls.hpp"
 #include "sites/commands/digest_walk.hpp"
 #include "sites/commands/wait.hpp"
-#include "feed/ask_members.hpp"
 
 namespace starling::sites {
 namespace {
@@ -176,7 +176,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
     std::set<PartitionId> wanted;
     for (const auto& [key, both] : suspects_) wanted.insert(runner_.ring().partition_of(token_of_row(key)));
     feed::ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
-                       std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
+                      std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
   }
 
   void on_resyncs_started(std::set<PartitionId> wanted, const std::map<NodeId, wire::LinkResyncReply>& replies) {
