@@ -266,9 +266,10 @@ void ClusterRun::excuse_split(Findings& findings, const Ending& ending) {
       return op.ended >= *split && ending.linkage.leads({site, op.site});
     });
   };
-  const auto is_later_about_users = [&](const Violation& one) {  // they are part of the ring
+  // Users are part of the ring. The majority that has lost a removal serves the user even before it makes its own ring.
+  const auto is_later_about_users = [&](const Violation& one) {
     return (one.rule == "users kept" && admins_.first_miss().value_or(ending.at) >= *split) ||
-           (one.rule == "revocation" && admins_.first_intrusion() >= split);
+           (one.rule == "revocation" && admins_.first_intrusion() >= lost_votes_.since());
   };
   drop(result_.violations, [](const Violation&) { return true; });
   drop(findings.of_disks, [](const Violation& one) { return one.rule == "one ring"; });
