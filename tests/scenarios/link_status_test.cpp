@@ -87,6 +87,24 @@ TEST_CASE_FIXTURE(WatchedLink, "a link is suspended and resumed while each site 
   CHECK((is(0, State::running) && is(1, State::running)));
 }
 
+TEST_CASE("a node that has been away suspends no link that works") {
+  for (const SiteIndex at : {0, 1}) {
+    for (const bool is_frozen : {true, false}) {
+      CAPTURE(at);
+      CAPTURE(is_frozen);
+      WatchedLink scene;
+      World& world = scene.world(at);
+      if (is_frozen) world.host(0).freeze();
+      for (HostIndex other = 1; !is_frozen && other < 3; ++other) world.cut(0, other);
+      scene.run_for(90s);
+      world.heal();
+      scene.run_for(30s);
+      CHECK(scene.noticed(at, port::NoticeKind::link_suspended) == 0);
+      CHECK(scene.is(at, WatchedLink::State::running));
+    }
+  }
+}
+
 TEST_CASE_FIXTURE(WatchedLink, "the status names a node that alone cannot reach the source") {
   world(1).call_site = [pass = world(1).call_site](HostIndex caller, port::SiteCall call, Host::SiteAnswered answered) {
     pass(caller, std::move(call), [caller, answered = std::move(answered)](Result<Bytes> answer) {

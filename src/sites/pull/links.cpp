@@ -9,6 +9,7 @@ namespace starling::sites {
 namespace {
 
 constexpr std::uint64_t confirmation_overdue_ms = 5s / 1ms;
+constexpr Duration poll_gap_max = 4s;
 
 /// Returns at most how many rows of the replica were written after all those of `known`.
 std::uint64_t rows_newer_than(const causal::Seen& known, const storage::PartitionSurvey& replica) {
@@ -30,7 +31,8 @@ Links::Links(feed::Feed& feed, homes::Service& homes)
 void Links::poll() {
   const ring::Sites& sites = runner_.ring().policy().sites;
   const auto unknown_before = std::exchange(unknown_since_, {});
-  if (is_stopped_ || (sites.empty() && links_.empty())) return;
+  if (is_stopped_ || (sites.empty() && links_.empty())) return polled_at_.reset();
+  note_absence();
   pulled_ = runner_.ring().partitions_of(runner_.self());
   std::erase_if(pulled_, [this](PartitionId id) { return !feed_.is_puller(id); });
 
@@ -44,6 +46,15 @@ void Links::poll() {
   follow_policy();
   if (!links_.empty() && !std::exchange(is_surveying_, true))
     runner_.store<storage::SurveyAnswer>(storage::Survey{pulled_}, std::bind_front(&Links::on_surveyed, this));
+}
+
+void Links::note_absence() {
+  const port::View& view = runner_.view();
+  const auto reached = std::ranges::count_if(
+      view.ring.members(), [&](const ring::Member& member) { return view.peers.reachable(member.id); });
+  const bool was_frozen = polled_at_ && view.now - *polled_at_ > poll_gap_max;
+  if (was_frozen || 2 * reached < std::ssize(view.ring.members())) absent_until_ = view.now;
+  polled_at_ = view.now;
 }
 
 void Links::follow_policy() {
@@ -162,6 +173,12 @@ std::vector<wire::LinkReport> Links::reports(const port::View& view) const {
     const Duration unknown_lag = since != unknown_since_.end() ? view.now - since->second : Duration();
     for (const PartitionId id : pulled_)
       add_progress(report, progress_of(consumer, id), view.time.earliest.unix_ms, unknown_lag);
+  }
+  // A lag from before an absence may only be this node's own, and would suspend a link that works.
+  for (wire::LinkReport& report : all) {
+    if (!absent_until_ || std::cmp_less_equal(report.lag_ms, (view.now - *absent_until_) / 1ms)) continue;
+    report.lag_ms = (view.now - *absent_until_) / 1ms;
+    report.catching_up = report.partitions;
   }
   return all;
 }

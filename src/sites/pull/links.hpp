@@ -23,6 +23,8 @@ class Links {
  private:
   void on_surveyed(Result<storage::SurveyAnswer> answer);
   void follow_policy();
+  /// Updates `absent_until_`.
+  void note_absence();
   /// Returns whether the consumer's last confirmation is too old to tell how much data waits for it.
   bool is_overdue(const ring::Consumer& consumer, PartitionId partition) const;
   /// Starts to update `backlogs_`.
@@ -43,6 +45,9 @@ class Links {
   std::map<std::string, Instant> unknown_since_;
   /// The estimated bytes that wait for an overdue consumer.
   std::map<std::pair<std::string, PartitionId>, std::uint64_t> backlogs_;
+  std::optional<Instant> polled_at_;
+  /// When this node was last frozen or cut off. It has missed the progress that the others made until then.
+  std::optional<Instant> absent_until_;
   bool is_measuring_{};
   bool is_surveying_{};
   bool is_stopped_{};
