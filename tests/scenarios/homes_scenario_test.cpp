@@ -253,12 +253,21 @@ TEST_CASE_FIXTURE(HomesScene, "a lease that was renewed during a cut returns to 
 TEST_CASE_FIXTURE(HomesScene, "a site must declare a bucket's atomic items before it becomes their home") {
   const ring::Key item = ring::Key::make_item("b", "jobs", "1").value().atomic_item();
   declare_atomic_items(0);
-  write(0, item);
   link_all();
-  succeeded(promote(1, {.buckets = {"other"}}));
+  const auto of_empty = succeeded(promote(1, {.buckets = {"other"}}));
+  CHECK(of_empty.warnings.at(0).contains("'other' has no atomic keys"));
+  SUBCASE("that have crossed") {
+    write(0, item);
+    wait_all();
+  }
+  SUBCASE("that cross during the promotion") {
+    stall_copies(4s);
+    write(0, item);
+  }
   const auto refused = promote(1);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message.contains("--items atomic"));
+  CHECK_FALSE(refuses(0));
   declare_atomic_items(1);
   succeeded(promote(1));
   CHECK(read(1, item).found());

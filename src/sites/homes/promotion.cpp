@@ -59,9 +59,17 @@ void ask_progress(feed::Runner& runner, ClusterId source, const std::function<vo
 /// conditional and made at the old home, so of two competing moves, or a move and its cancellation, only one succeeds.
 class Handover : public std::enable_shared_from_this<Handover> {
  public:
-  /// `then` gets the homes that this site may adopt.
-  Handover(feed::Runner& runner, Source home, std::vector<Bytes> buckets, feed::Callback<ring::Homes> then)
-      : runner_(runner), home_(std::move(home)), buckets_(std::move(buckets)), then_(std::move(then)) {}
+  using Check = std::function<void(feed::Callback<void>)>;
+
+  /// `check_copies` runs once the copies are complete, and before the home stops. `then` gets its error, or the homes
+  /// that this site may adopt.
+  Handover(feed::Runner& runner, Source home, std::vector<Bytes> buckets, Check check_copies,
+           feed::Callback<ring::Homes> then)
+      : runner_(runner),
+        home_(std::move(home)),
+        buckets_(std::move(buckets)),
+        check_copies_(std::move(check_copies)),
+        then_(std::move(then)) {}
 
   void start(Duration timeout) {
     runner_.after(std::min(timeout, contact_timeout), [self = shared_from_this()] {
@@ -83,7 +91,15 @@ class Handover : public std::enable_shared_from_this<Handover> {
     cause_ = "the copies have not caught up in time, see 'kvcli link list'";
     const bool has_moved = with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster()) == last_.homes;
     if (has_moved) return finish();
-    await_copies(&Handover::stop_home);  // so that writes stop only briefly, and not at all if the link is stuck
+    await_copies(&Handover::check);  // so that writes stop only briefly, and not at all if the link is stuck
+  }
+
+  void check() {
+    check_copies_([this, self = shared_from_this()](const Result<>& checked) {
+      if (!then_) return;
+      if (!checked) return std::exchange(then_, nullptr)(std::unexpected(checked.error()));
+      stop_home();
+    });
   }
 
   void stop_home() {
@@ -111,7 +127,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
 
   void give_up() {
     if (may_have_stopped_)
-      cause_ += "; it may have stopped writing, until 'kvcli link promote' succeeds at either site";
+      cause_ += "; it may have stopped writing these buckets, and 'kvcli link promote' there reopens them without loss";
     if (then_) std::exchange(then_, nullptr)(fail(ErrorCode::unavailable, cause_));
   }
 
@@ -141,6 +157,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   feed::Runner& runner_;
   Source home_;
   std::vector<Bytes> buckets_;
+  Check check_copies_;
   feed::Callback<ring::Homes> then_;  ///< null once it has been called
   SourceHomes last_;
   ring::Homes proposed_;
@@ -160,29 +177,52 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   Promotion(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then)
       : runner_(runner), request_(std::move(request)), then_(std::move(then)) {}
 
-  /// Looks for copies of atomic items that this site's clients could not see, and would replace by plain items.
-  void start(const std::map<NodeId, wire::AtomicBucketsReply>& stored) {
-    std::set<Bytes> with_items;
-    for (const auto& [node, reply] : stored) with_items.insert(reply.with_items.begin(), reply.with_items.end());
-    for (const Bytes& bucket : with_items) {
-      const bool is_declared = runner_.ring().policy().defaults_of(bucket).atomic_items;
-      const bool is_named = request_.buckets.empty() || std::ranges::count(request_.buckets, bucket) > 0;
-      if (is_declared || !is_named || !moves(sites().homes.of(bucket))) continue;
-      const std::string fault = fmt::format(
-          "'{0}' has atomic items that this site does not show: run 'kvcli bucket set {0} --items atomic' here",
-          printable(bucket));
-      if (!request_.force) return then_(fail(ErrorCode::invalid, "bucket " + fault));
-      reply_.warnings.push_back("Bucket " + fault + ".");
-    }
-    advance();
+  void start() {
+    check_copies([this, self = shared_from_this()](const Result<>& checked) {
+      if (!checked) return then_(std::unexpected(checked.error()));
+      advance();
+    });
   }
 
  private:
+  void check_copies(const feed::Callback<void>& then) {
+    feed::ask_members(runner_, wire::AtomicBuckets{}, [this, self = shared_from_this(), then](const auto& replies) {
+      for (const auto& [node, reply] : replies) {
+        with_keys_.insert(reply.buckets.begin(), reply.buckets.end());
+        for (const Bytes& bucket : reply.with_items)
+          if (hides_items(bucket)) hidden_.insert(bucket);
+      }
+      if (hidden_.empty() || request_.force) return then({});
+      then(fail(ErrorCode::invalid, "bucket " + hidden_items(*hidden_.begin())));
+    });
+  }
+
+  /// Returns whether the bucket is to move, and this site's clients would replace its atomic items by plain ones.
+  bool hides_items(const Bytes& bucket) const {
+    const bool is_named = request_.buckets.empty() || std::ranges::count(request_.buckets, bucket) > 0;
+    return is_named && !runner_.ring().policy().defaults_of(bucket).atomic_items && moves(sites().homes.of(bucket));
+  }
+
+  static std::string hidden_items(const Bytes& bucket) {
+    return fmt::format(
+        "'{0}' has atomic items that this site does not show: run 'kvcli bucket set {0} --items atomic' here",
+        printable(bucket));
+  }
+
+  void finish() {
+    for (const Bytes& bucket : hidden_) reply_.warnings.push_back("Bucket " + hidden_items(bucket) + ".");
+    for (const Bytes& bucket : request_.buckets)
+      if (reply_.changed && !with_keys_.contains(bucket))
+        reply_.warnings.push_back(
+            fmt::format("Bucket '{}' has no atomic keys so far. If it should, check its name.", printable(bucket)));
+    then_(std::move(reply_));
+  }
+
   /// Takes over from the next site, or answers.
   void advance() {
     const std::optional<ClusterId> site = next_site();
     if (!site && !reply_.changed && asked_links_ < sites().links.size()) return confirm(sites().links[asked_links_++]);
-    if (!site) return then_(std::move(reply_));
+    if (!site) return finish();
     reply_.changed = true;
     if (site == runner_.ring().cluster()) return take(*site);  // cancels a move
     const ring::Link* link = sites().find_link(*site);
@@ -190,6 +230,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     if (link->paused) return on_failure(*site, "its link is suspended, see 'kvcli link resume'");
 
     const auto on_handed_over = [this, self = shared_from_this(), site](Result<ring::Homes> homes) {
+      if (!homes && homes.error().code == ErrorCode::invalid) return then_(std::unexpected(homes.error()));
       if (!homes) return on_failure(*site, homes.error().message);
       if (sites().find_consumer(*site) == nullptr)
         reply_.warnings.push_back(
@@ -200,7 +241,9 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     };
     // The rest of the time is for stating the loss, or for taking over.
     const Duration timeout = std::max(deadline_ - runner_.now(), Duration()) * (request_.force ? 1 : 3) / 4;
-    std::make_shared<Handover>(runner_, source_of(*link), request_.buckets, on_handed_over)->start(timeout);
+    std::make_shared<Handover>(runner_, source_of(*link), request_.buckets,
+                               std::bind_front(&Promotion::check_copies, shared_from_this()), on_handed_over)
+        ->start(timeout);
   }
 
   /// This site may seem to be the home only because it has not heard of a forced promotion.
@@ -276,6 +319,8 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   Instant deadline_ = runner_.now() + request_.timeout.value_or(promotion_timeout);
   port::PromoteReply reply_;
   std::size_t asked_links_{};
+  std::set<Bytes> with_keys_;  ///< the buckets that have atomic keys or items here
+  std::set<Bytes> hidden_;     ///< see hides_items()
 };
 
 bool knows_site(const ring::Sites& sites, const std::string& name) {
@@ -300,8 +345,7 @@ void promote(feed::Runner& runner, port::PromoteRequest request, feed::Callback<
   auto allowed = ring::check_administrator(runner.ring().policy(), request.requester);
   if (allowed) allowed = check_promotion(request, runner.ring().policy().sites);
   if (!allowed) return then(std::unexpected(allowed.error()));
-  const auto promotion = std::make_shared<Promotion>(runner, std::move(request), std::move(then));
-  feed::ask_members(runner, wire::AtomicBuckets{}, std::bind_front(&Promotion::start, promotion));
+  std::make_shared<Promotion>(runner, std::move(request), std::move(then))->start();
 }
 
 }  // namespace starling::sites::homes
