@@ -51,7 +51,10 @@ Result<LinkComparison> Links::verify(std::string_view name, std::string_view cur
   call->request.add(protocol::repair_link, repair);
   // An unreachable source is reported at once. Only a comparison that has begun waits for an outage to pass.
   if (cursor.empty()) call->effect = protocol::Effect::once;
-  return client_.impl_->run<LinkComparison>(std::move(call));
+  auto compared = client_.impl_->run<LinkComparison>(std::move(call));
+  if (compared || compared.error().outcome != Outcome::in_doubt) return compared;
+  return Error{.code = ErrorCode::timed_out,
+               .message = "no answer came in time: check the link to the other site, or allow more time"};
 }
 
 Result<Promoted> Links::promote(const PromoteOptions& options) {

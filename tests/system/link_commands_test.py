@@ -3,7 +3,6 @@
 import json
 import re
 import shlex
-import socket
 import tomllib
 import urllib.request
 
@@ -27,6 +26,8 @@ class LinkCommands(sites_harness.SitesTest):
         east.kvcli("link", "suspend", "west")
         self.assertRegex(east.kvcli("status").stdout, "(?s)paused .* unknown .*kvcli link resume west")
         self.assertIn("resume", east.kvcli("link", "wait", code=1).stderr)
+        west.put("key", "later")
+        self.assertIn("link from west is paused", east.kvcli("link", "verify", code=1).stdout)
         east.kvcli("link", "resume", "west")
         with west.relay.cut():
             self.assertIn("from west", east.kvcli("link", "wait", "--for", "0s", code=6).stderr)
@@ -85,10 +86,12 @@ class LinkCommands(sites_harness.SitesTest):
         self.assertNotIn(tomllib.loads(login.read_text())["token"], "".join(shown))
 
     def test_the_timeout_ends_the_wait_for_a_silent_site(self):
-        site = self.site("alone", size=1, secured=False)
-        with socket.create_server(("127.0.0.1", 0)) as silent:
-            address = f"127.0.0.1:{silent.getsockname()[1]}"
-            failed = site.kvcli("link", "add", "west", address, "--timeout", "500ms", code=6)
+        west, east = self.sites(size=1, secured=False)
+        east.link_from(west)
+        west.members[0].freeze()
+        self.addCleanup(west.members[0].kill)
+        self.assertIn("allow more time", east.kvcli("link", "verify", "--timeout", "500ms", code=6).stderr)
+        failed = east.kvcli("link", "set", "west", west.link_address(), "--timeout", "500ms", code=5)
         self.assertIn("safe to repeat", failed.stderr)
 
     def test_mistakes_are_explained(self):

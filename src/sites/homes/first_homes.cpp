@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "base/printable.hpp"
@@ -73,12 +74,17 @@ void ask_claims(feed::Runner& runner, const Source& source, const feed::Callback
 }
 
 std::unexpected<Error> contested(const std::vector<Bytes>& buckets, std::string_view link_name) {
-  std::string names = buckets[0].empty() ? "the default bucket" : fmt::format("bucket '{}'", printable(buckets[0]));
-  if (buckets.size() > 1) names += fmt::format(" and {} more", buckets.size() - 1);
+  constexpr std::size_t named_max = 20;
+  std::string names;
+  for (const Bytes& bucket : buckets | std::views::take(named_max))
+    names += (names.empty() ? "" : ", ") +
+             (bucket.empty() ? "the default bucket" : fmt::format("bucket '{}'", printable(bucket)));
+  if (buckets.size() > named_max) names += fmt::format(" and {} more", buckets.size() - named_max);
   return fail(
       ErrorCode::invalid,
       fmt::format("both sites have atomic keys in {}, and only one can be their home: choose it with '--home {}' "
-                  "or '--home {}'. The other site's atomic keys in such buckets are replaced",
+                  "or '--home {}'. The other site's atomic keys in these buckets are replaced, so first export those "
+                  "that you need",
                   names, link_name, ring::own_site_name));
 }
 

@@ -37,7 +37,17 @@ void add_compared_part(const api::LinkComparison& part, api::LinkComparison& tot
     if (total.differences.size() < listed_differences_max) total.differences.push_back(difference);
 }
 
-void print_differences(const api::LinkComparison& total, bool repairs) {
+/// Says so if a link with the site is not running, because its waiting writes then count as differences.
+void print_stopped_links(api::Client& client, const std::string& site) {
+  const auto status = client.status();
+  if (!status) return;
+  for (const api::LinkStatus& link : status->links)
+    if (link.name == site && (link.state == "paused" || link.state == "suspended" || link.state == "refused"))
+      print_line(fmt::format("The link {} {} is {}, so these keys may only be waiting: see 'kvcli link list'.",
+                             link.direction, site, link.state));
+}
+
+void print_differences(api::Client& client, const api::LinkComparison& total, bool repairs) {
   Table table({"BUCKET", "COLLECTION", "KEY", "KIND", "DIFFERENCE"});
   for (api::LinkDifference difference : total.differences) {
     std::ranges::replace(difference.kind, '_', ' ');
@@ -46,6 +56,7 @@ void print_differences(const api::LinkComparison& total, bool repairs) {
   }
   table.print();
   print_line(fmt::format("{} of {} keys differ from {}.", total.differing, total.keys, total.name));
+  print_stopped_links(client, total.name);
   print_line(repairs
                  ? "Their partitions are resyncing: run 'kvcli link wait', and verify again."
                  : "Writes made here reach that site only if it has a link too. Otherwise, --repair starts a resync.");
@@ -99,7 +110,7 @@ ExitCode verify_link(Session& session, api::Client& client, const LinkArguments&
   if (session.settings.format == Format::json)
     print_json(json_of(total));
   else if (total.differing > 0)
-    print_differences(total, arguments.repair);
+    print_differences(client, total, arguments.repair);
   else if (total.in_flight > 0)
     print_line(
         fmt::format("{} keys were compared with {}. {} have writes that are still crossing, and all others are equal.",
