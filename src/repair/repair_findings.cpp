@@ -66,7 +66,10 @@ void Repair::note_gap(Share share, causal::Seen theirs, Instant second_look) {
 }
 
 void Repair::heed(Gaps::Result gaps, Step& step) {
-  for (const auto& [peer, partition] : gaps.closed) views_.verify(peer, partition, step.view.now, step.view.ring);
+  // A closed gap says nothing about the trees. If it cleared their difference, two replicas could take turns at making
+  // each other start over.
+  for (const auto& [peer, partition] : gaps.closed)
+    if (!views_.of(peer, partition).roots_differed) views_.verify(peer, partition, step.view.now, step.view.ring);
   for (auto& [share, theirs] : gaps.lacking) to_pull_.insert_or_assign(share, std::move(theirs));
 }
 

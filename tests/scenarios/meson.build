@@ -124,6 +124,10 @@ foreach name, seed : {
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
+# Each of a site's two replicas made the other forget that their Merkle trees differ.
+test('two replicas drop the values that a resync has missed', kvsim, args: ['--sites', '--seed', '1799200000855'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # An unnoticed rollback splits one site's ring, in which a removed user then lives on.
 test('a linked site with two rings spoils no other', kvsim, args: ['--sites', '--seed', '1328'],
   suite: ['scenarios', 'deep'], timeout: 300)
