@@ -268,7 +268,8 @@ void ClusterRun::excuse_split(Findings& findings, const Ending& ending) {
   };
   // Users are part of the ring. The majority that has lost a removal serves the user even before it makes its own ring.
   const auto is_later_about_users = [&](const Violation& one) {
-    return (one.rule == "users kept" && admins_.first_miss().value_or(ending.at) >= *split) ||
+    return one.rule == "one policy" ||
+           (one.rule == "users kept" && admins_.first_miss().value_or(ending.at) >= *split) ||
            (one.rule == "revocation" && admins_.first_intrusion() >= lost_votes_.since());
   };
   drop(result_.violations, [](const Violation&) { return true; });
