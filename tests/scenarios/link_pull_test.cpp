@@ -364,6 +364,18 @@ TEST_CASE("the last replica of a source sends its rows, and the rows that it has
   CHECK(scene.values(1, scene.named(0)).size() == 1);
 }
 
+// A known fault: a wait compares times of the source's clock, so a checkpoint from before the jump seems to be later.
+TEST_CASE("a wait lasts until the writes have crossed, also after the source's clock was set back" *
+          doctest::should_fail()) {
+  PullScene scene(1, 2, 1);
+  ensure(scene.link({0, 1}) && scene.wait({0, 1}), "the link catches up");
+  scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("awaited") ? 3s : 0s; };
+  scene.write(0, scene.named(0), "awaited");
+  scene.world(0).host(0).clock().jump(-1min);
+  ensure(scene.wait({0, 1}, 2min).has_value(), "the wait ends");
+  CHECK(scene.values(1, scene.named(0)).size() == 1);
+}
+
 TEST_CASE("clusters that cannot be linked are refused with the reason, and stay unchanged") {
   PullScene scene(1);
   scene.add_site(scene.site_with(2));
