@@ -106,6 +106,7 @@ class LinkCommands(sites_harness.SitesTest):
             (f"link add west {unused} --link-login missing.login", 2, "missing.login"),
             ("link set west", 2, "--link-login"),
             ("link suspend west", 3, "kvcli link list"),
+            ("link wait --for 1s --for 2s", 2, "--for is given more than once"),
             ("link promote", 2, "--all"),
             ("link promote --from ''", 2, "it is empty"),
             (f"link add west {unused} --home ''", 2, "it is empty"),

@@ -67,6 +67,7 @@ const CLI::Option* named_first(const CLI::App& at, const std::string& words) {
 
 std::string missing(const CLI::App& at, const std::string& words) {
   if (const CLI::Option* option = named_first(at, words)) {
+    if (words.contains(": At Most ")) return fmt::format("{} is given more than once", option->get_name());
     if (option->get_positional()) return fmt::format("'{}' needs {}", at.get_name(), form_of(*option));
     return fmt::format("{} needs a value: {}", option->get_name(), form_of(*option));
   }

@@ -68,8 +68,8 @@ void print_differences(api::Client& client, const api::LinkComparison& total, bo
 }  // namespace
 
 ExitCode wait_for_links(Session& session, api::Client& client, const LinkArguments& arguments) {
-  const auto wait_max =
-      session.settings.timeout_chosen ? std::min(arguments.wait_max, session.settings.timeout) : arguments.wait_max;
+  const bool has_limit = arguments.wait_max != std::chrono::milliseconds::max();
+  const auto wait_max = !has_limit && session.settings.timeout_chosen ? session.settings.timeout : arguments.wait_max;
   const auto began = std::chrono::steady_clock::now();
   const auto has_time = [&] {
     return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began) < wait_max;

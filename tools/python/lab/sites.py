@@ -27,7 +27,8 @@ class Site(Cluster):
 
     def command(self, *words: object) -> list[str]:
         """Returns a command line of kvcli, as the administrator."""
-        return [program("kvcli"), "--node", self.addresses(), "--timeout", "60s", *self.admin_flags(), *map(str, words)]
+        timeout = [] if "--timeout" in words else ["--timeout", "60s"]
+        return [program("kvcli"), "--node", self.addresses(), *timeout, *self.admin_flags(), *map(str, words)]
 
     def json(self, *words: object) -> Any:
         return json.loads(execute(*self.command("-f", "json", *words)))
