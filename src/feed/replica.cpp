@@ -42,7 +42,7 @@ wire::PartitionPage page_for_sink(storage::ChangedRows found, wire::ReplicaBoot 
                            .assumed = std::move(found.assumed),
                            .relayed = std::move(found.relayed),
                            .reaped = std::move(found.reaped),
-                           .held = found.resync ? std::optional(causal::Seen()) : std::nullopt,
+                           .resync_held = found.resync ? std::optional(causal::Seen()) : std::nullopt,
                            .bytes_left = found.bytes_left};
   for (storage::UnseenRow& row : found.rows) {
     if (row.object.size() > wire::object_bytes_max) return {found.partition, too_large_to_cross(row)};

@@ -74,6 +74,11 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     }
   };
 
+  /// One replica that hangs delays all partitions of the read.
+  bool may_hang(NodeId node) const {
+    return runner_.view().peers.suspected(node) || runner_.view().has_slow_disk(node);
+  }
+
   /// Returns the best of the replicas that have not been asked yet, if any is left.
   std::optional<NodeId> take_replica(Partition& partition) const {
     const port::View& view = runner_.view();
@@ -82,9 +87,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     std::ranges::stable_sort(order, {},
                              [&](NodeId node) { return std::tuple(node != runner_.self(), view.is_behind(node)); });
     std::ranges::rotate(order, order.begin() + partition.read.skip % std::ssize(order));
-    // One replica that hangs delays all partitions of the read.
-    std::ranges::stable_sort(order, {},
-                             [&](NodeId node) { return view.peers.suspected(node) || view.has_slow_disk(node); });
+    std::ranges::stable_sort(order, {}, [&](NodeId node) { return may_hang(node); });
     for (const NodeId node : order)
       if (view.peers.reachable(node) && partition.asked.insert(node).second) return node;
     return std::nullopt;
@@ -148,24 +151,26 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     for (wire::PartitionDots& held : reply.held) {
       const auto found = partitions_.find(held.partition);
       if (found == partitions_.end() || !found->second.page) continue;
-      if (auto& of_resync = found->second.page->held) of_resync = held.seen;
+      if (auto& of_resync = found->second.page->resync_held) of_resync = held.seen;
       found->second.held = std::move(held.seen);
     }
     for (const PartitionId id : reply.found.postponed)
       if (const auto found = partitions_.find(id); found != partitions_.end()) found->second.postponed = true;
   }
 
-  /// Compares a page with so many further replicas. Its own replica may have lost a row, which the sink would then take
-  /// for deleted.
-  void confirm(PartitionId id, std::size_t replicas) {
-    if (replicas == 0) return;
+  /// Compares a page with the other replicas, of which `needed` must still answer. Its own replica may have lost a row,
+  /// which the sink would then take for deleted. Any other may be the only one that has that row.
+  void confirm(PartitionId id, std::size_t needed) {
     Partition& partition = partitions_.at(id);
     wire::PartitionPage& page = *partition.page;
-    if (const auto replica = take_replica(partition)) {
+    if (const auto replica = take_replica(partition); replica && (needed > 0 || !may_hang(*replica))) {
       ++unanswered_;
-      runner_.ask(*replica, wire::ReplicaHeld{id, runner_.ring().version(id), partition.read.after, page.complete_to},
-                  std::bind_front(&PendingRead::on_held, shared_from_this(), id, replicas));
-    } else if (!page.held && (!page.rows.empty() || !page.complete_to.empty())) {
+      return runner_.ask(*replica,
+                         wire::ReplicaHeld{id, runner_.ring().version(id), partition.read.after, page.complete_to},
+                         std::bind_front(&PendingRead::on_held, shared_from_this(), id, needed));
+    }
+    if (needed == 0) return;
+    if (!page.resync_held && (!page.rows.empty() || !page.complete_to.empty())) {
       page.unconfirmed = true;  // the last writes of a failing site still cross
     } else {
       partition.fail(
@@ -173,14 +178,14 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     }
   }
 
-  void on_held(PartitionId id, std::size_t replicas, const Result<wire::ReplicaHeldReply>& reply) {
+  void on_held(PartitionId id, std::size_t needed, const Result<wire::ReplicaHeldReply>& reply) {
     --unanswered_;
     if (Partition& partition = partitions_.at(id); reply) {
       wire::PartitionPage& page = *partition.page;
-      if (page.held) page.held->join(reply->held);
+      if (page.resync_held) page.resync_held->join(reply->held);
       page.withheld.join(reply->held.without(*partition.held).without(partition.read.since));
     }
-    confirm(id, reply ? replicas - 1 : replicas);
+    confirm(id, reply && needed > 0 ? needed - 1 : needed);
     end_round_if_answered();
   }
 

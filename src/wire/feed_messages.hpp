@@ -12,7 +12,7 @@
 namespace starling::wire {
 
 struct ReplicaReadReply {
-  SiteReadReply found;  ///< the `held` of a resync is still empty
+  SiteReadReply found;  ///< each `resync_held` is still empty
   std::uint64_t write_stamp{};
   std::vector<PartitionDots> held{};  ///< storage::ChangedRows::held, of the pages that have it; not abbreviated
 };

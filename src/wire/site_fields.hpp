@@ -13,7 +13,7 @@ auto fields(Of<ReplicaBoot> auto& m) { return std::tie(m.node, m.nonce); }
 auto fields(Of<PartitionRead> auto& m) { return std::tie(m.partition, m.since, m.after, m.replica, m.skip, m.resync); }
 auto fields(Of<PartitionPage> auto& m) {
   return std::tie(m.partition, m.error, m.replica, m.seen, m.rows, m.complete_to, m.assumed, m.relayed, m.reaped,
-                  m.held, m.bytes_left, m.known_actors, m.withheld, m.unconfirmed);
+                  m.resync_held, m.bytes_left, m.known_actors, m.withheld, m.unconfirmed);
 }
 constexpr MessageKind kind(Type<SiteReadReply>) { return {1, "site_read_reply"}; }
 auto fields(Of<SiteReadReply> auto& m) { return std::tie(m.pages, m.postponed); }

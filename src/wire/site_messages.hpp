@@ -49,8 +49,8 @@ struct PartitionPage {
   causal::Seen assumed{};          ///< the dots of rows that were left out because they came from the sink or `direct`
   causal::Seen relayed{};          ///< of a first page, for causal::Offer
   causal::VersionVector reaped{};  ///< tombstones up to these dots may be gone; may be empty if `since` has them all
-  /// Set in a resync: the dots of the siblings that any of a majority of the replicas holds in this page's range.
-  std::optional<causal::Seen> held{};
+  /// Set in a resync: the dots of the siblings that the replicas hold in this page's range. A majority was asked.
+  std::optional<causal::Seen> resync_held{};
   std::uint64_t bytes_left{};  ///< an estimate for the rest of the pass
   /// Between sites: bit i stands for the dots of the i-th actor of `since`, which are then left out of `seen`.
   std::uint64_t known_actors{};

@@ -346,6 +346,26 @@ TEST_CASE("a row that one replica of the source has lost still crosses") {
   for (std::size_t key = 0; key < 3; ++key) CHECK(scene.values(1, scene.named(key)).size() == 1);
 }
 
+TEST_CASE("a row crosses although one replica of the source has lost it, and another has never got it") {
+  for (const auto& [loser, behind] : {std::pair(0, 1), {0, 2}, {1, 0}, {1, 2}, {2, 0}, {2, 1}}) {
+    CAPTURE(loser);
+    CAPTURE(behind);
+    PullScene scene(1);
+    REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+    scene.isolate(1);
+    scene.world(0).host(behind).disk().ail(Ailment::full);
+    scene.run_for(5s);
+    const auto written = scene.world(0).ask(loser, port::PutRequest{.key = scene.named(0), .value = "held by one"});
+    REQUIRE(std::holds_alternative<port::PutReply>(written.value()));
+    REQUIRE(scene.world(0).host(loser).disk().lose_row(scene.named(0)));
+    scene.mend_all();
+    scene.run_for(20s);
+    scene.world(0).host(behind).disk().ail(Ailment::none);
+    REQUIRE(scene.wait({0, 1}));
+    CHECK(scene.values(1, scene.named(0)).size() == 1);
+  }
+}
+
 TEST_CASE("the last replica of a source sends its rows, and the rows that it has lost follow later") {
   PullScene scene(1);
   REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));

@@ -84,13 +84,15 @@ Result<std::optional<FinishedPass>> Position::on_page(const wire::PartitionPage&
   if (!pass_) {
     lists_gaps_ = has_fragmented_actor(row_dots) || (lists_gaps_ && !is_last);
     // A later `seen` could include writes to rows that the pass has already left behind.
-    pass_ =
-        Pass{page.replica, is_last ? causal::Seen() : since(), {.seen = page.seen, .relayed = page.relayed}, page.held};
+    pass_ = Pass{page.replica,
+                 is_last ? causal::Seen() : since(),
+                 {.seen = page.seen, .relayed = page.relayed},
+                 page.resync_held};
   }
   if (page.replica != pass_->replica || (!is_last && page.complete_to == pass_->after) ||
-      (is_resyncing() && !page.held))
+      (is_resyncing() && !page.resync_held))
     return fail(ErrorCode::malformed, "the other site has sent a page that does not continue its pass");
-  if (page.held && !pass_->held) {
+  if (page.resync_held && !pass_->held) {
     wants_resync_ = true;
     return fail(ErrorCode::unavailable, "the other site has reaped deletes during a pass");
   }
@@ -99,7 +101,7 @@ Result<std::optional<FinishedPass>> Position::on_page(const wire::PartitionPage&
   pass_->row_dots.join(row_dots);
   pass_->offer.required.join(page.assumed);
   pass_->offer.reaped.join(page.reaped);
-  if (page.held) pass_->held->join(*page.held);
+  if (page.resync_held) pass_->held->join(*page.resync_held);
   pass_->withheld.join(page.unconfirmed ? pass_->offer.seen : page.withheld);
   if (!is_last) return std::nullopt;
   return finish_pass();

@@ -13,10 +13,10 @@ struct ReadingSite : Members {
   ReadingSite() {
     serve<wire::ReplicaRead>([this](NodeId node, const wire::ReplicaRead& request) {
       wire::PartitionPage page{.replica = {node}, .rows = rows};
-      if (request.partitions.at(0).resync) page.held.emplace();
+      if (request.partitions.at(0).resync) page.resync_held.emplace();
       if (recovering.contains(node)) page.error = Error{ErrorCode::not_ready, "recovering"};
       wire::ReplicaReadReply answer{.write_stamp = nodes.at(node).writes.stamp(false)};
-      if (walks || page.held) answer.held.push_back({page.partition, dots_of({node.value})});
+      if (walks || page.resync_held) answer.held.push_back({page.partition, dots_of({node.value})});
       if (has_news) answer.found.pages.push_back(page);
       return answer;
     });
@@ -55,7 +55,7 @@ TEST_CASE_FIXTURE(ReadingSite, "any complete replica begins a pass, and only tha
 
 TEST_CASE_FIXTURE(ReadingSite, "a resync lists the dots that a majority holds") {
   down = {NodeId{2}};
-  CHECK(read({.resync = true}).held == dots_of({1, 3}));
+  CHECK(read({.resync = true}).resync_held == dots_of({1, 3}));
   down.insert({3});
   CHECK(read({.resync = true}).error);
 }
@@ -63,9 +63,9 @@ TEST_CASE_FIXTURE(ReadingSite, "a resync lists the dots that a majority holds") 
 TEST_CASE_FIXTURE(ReadingSite, "a walk withholds the new dots that only another replica holds") {
   CHECK(read({}).withheld.empty());
   walks = true;
-  CHECK(read({}).withheld == dots_of({2}));
-  CHECK_FALSE(read({}).held);
-  CHECK(read({.since = dots_of({2})}).withheld.empty());
+  CHECK(read({}).withheld == dots_of({2, 3}));
+  CHECK_FALSE(read({}).resync_held);
+  CHECK(read({.since = dots_of({2})}).withheld == dots_of({3}));
 
   down = {NodeId{2}, NodeId{3}};
   CHECK(read({}).error);

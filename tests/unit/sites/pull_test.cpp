@@ -56,7 +56,7 @@ TEST_CASE("a pass of several pages") {
   }
   SUBCASE("ends if its replica restarts") { CHECK_FALSE(position.on_page({.replica = {NodeId{1}, 2}}, {})); }
   SUBCASE("begins again as a resync if deletes are reaped meanwhile") {
-    CHECK_FALSE(position.on_page({.replica = replica, .held = dots({})}, {}));
+    CHECK_FALSE(position.on_page({.replica = replica, .resync_held = dots({})}, {}));
     position.restart();
     position.set_own(dots({1, 9}));
     CHECK(position.next_read({}).resync);
