@@ -54,7 +54,7 @@ Result<LinkComparison> Links::verify(std::string_view name, std::string_view cur
   auto compared = client_.impl_->run<LinkComparison>(std::move(call));
   if (compared || compared.error().outcome != Outcome::in_doubt) return compared;
   return Error{.code = ErrorCode::timed_out,
-               .message = "no answer came in time: check the link to the other site, or allow more time"};
+               .message = "no answer came: check the node and its link to the other site, or allow more time"};
 }
 
 Result<Promoted> Links::promote(const PromoteOptions& options) {
