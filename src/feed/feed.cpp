@@ -83,15 +83,19 @@ void Feed::on_checkpoint(const Caller& caller, wire::SiteCheckpoint request, Cal
   const ring::Ring& ring = runner_.ring();
   if (auto checked = check_partition_list(request.confirmations, ring); !checked)
     return then(std::unexpected(checked.error()));
+  std::optional<wire::Moment> previous;
+  for (wire::Confirmation& confirmed : request.confirmations) {
+    if (!confirmed.delivered_at) confirmed.delivered_at = previous;
+    previous = confirmed.delivered_at;
+  }
   confirm(caller.consumer, request.confirmations);
 
   std::vector<wire::ReplicaSurvey::Partition> asked;
   for (wire::Confirmation& confirmed : request.confirmations)
     asked.push_back({confirmed.partition, ring.version(confirmed.partition), std::move(confirmed.seen)});
   // A write that was done by this time is at a majority already, so the survey meets it.
-  const std::uint64_t time_ms = runner_.view().time.earliest.unix_ms;
-  survey_replicas(runner_, asked, [time_ms, then = std::move(then)](std::vector<Surveyed> surveyed) {
-    wire::SiteCheckpointReply reply{.time_ms = time_ms};
+  wire::SiteCheckpointReply reply{runner_.view().time.earliest.unix_ms, runner_.moment(runner_.now())};
+  survey_replicas(runner_, asked, [reply, then = std::move(then)](std::vector<Surveyed> surveyed) mutable {
     for (Surveyed& one : surveyed) reply.partitions.push_back({one.partition, std::move(one.by_any)});
     then(std::move(reply));
   });

@@ -38,7 +38,7 @@ Result<wire::SiteMessage> message_in(BytesView payload) {
 }  // namespace
 
 Runner::Runner(NodeId self, std::uint64_t boot_nonce)
-    : self_(self), last_request_(port::first_request(port::Room::feed, boot_nonce)) {}
+    : self_(self), boot_nonce_(boot_nonce), last_request_(port::first_request(port::Room::feed, boot_nonce)) {}
 
 const port::View& Runner::view() const {
   ensure(view_ != nullptr, "a callback runs within a step");

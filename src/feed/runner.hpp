@@ -27,6 +27,7 @@ class Runner {
   const ring::Ring& ring() const { return view().ring; }
   port::Outbox& out() const;
   Instant now() const { return view().now; }
+  wire::Moment moment(Instant at) const { return {boot_nonce_, static_cast<std::uint64_t>(at.since_start / 1ms)}; }
 
   void after(Duration delay, std::function<void()> then);
   /// Runs a command on this node's storage.
@@ -94,6 +95,7 @@ class Runner {
   void fail_questions(const std::function<bool(Question&)>& has_failed, const char* why);
 
   NodeId self_;
+  std::uint64_t boot_nonce_;
   const port::View* view_{};
   port::Outbox* out_{};
   port::Tickets tickets_{port::Room::feed};

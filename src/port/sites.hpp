@@ -8,6 +8,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 #include "ring/policy.hpp"
+#include "ring/sites.hpp"
 
 /// Calls between linked clusters (part of port/client.hpp). The caller's core emits a SiteCall, the other core gets a
 /// SiteRequest, and its SiteReply or Failure returns as a SiteAnswer. Only the cores decode the payloads.
@@ -20,6 +21,10 @@ struct SiteEndpoint {
   ClusterId cluster{};                 ///< nodes of other clusters are passed over; zero: any
   friend auto operator<=>(const SiteEndpoint&, const SiteEndpoint&) = default;
 };
+
+inline SiteEndpoint endpoint_of(const ring::Link& link) {
+  return {.addresses = link.addresses, .login = link.login, .members = link.members};
+}
 
 struct SiteRoute {
   SiteEndpoint endpoint;

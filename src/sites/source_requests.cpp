@@ -32,7 +32,6 @@ void describe_site(feed::Feed& feed, ClusterId sink, bool with_seen, const OnHel
         const ring::Consumer* consumer = view.ring.policy().sites.find_consumer(sink);
         wire::SiteHelloReply reply{.cluster = view.ring.cluster(),
                                    .partitions = view.ring.partitions(),
-                                   .latest_ms = view.time.latest.value_or(WallTime()).unix_ms,
                                    .consumer = consumer != nullptr ? consumer->name : std::string(),
                                    .members = client_addresses(*known, view.ring),
                                    .buckets = bucket_rules_of(view.ring.policy())};

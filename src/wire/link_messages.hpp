@@ -23,8 +23,7 @@ struct BucketRules {
 struct SiteHelloReply {
   ClusterId cluster;
   std::uint32_t partitions{};
-  std::uint64_t latest_ms{};  ///< had certainly not passed at the source; 0: it has not compared its clocks yet
-  std::string consumer{};     ///< the caller's name there; empty if it is no consumer
+  std::string consumer{};              ///< the caller's name there; empty if it is no consumer
   std::vector<std::string> members{};  ///< some members' client addresses, sorted; empty while one is unknown
   std::vector<BucketRules> buckets{};  ///< ascending
   std::vector<PartitionDots> seen{};   ///< only for `inspect`: of every partition
@@ -75,11 +74,12 @@ struct SiteDigests {
 };
 
 struct LinkProgressReply {
+  Moment now;
   std::vector<Confirmation> partitions{};  ///< without their `seen`
   std::string problem{};                   ///< these two as in LinkReport
   bool refused{};
 };
-/// Asks a member of the own cluster how far it knows one direction to have come.
+/// Asks a node of the own cluster how far it knows one direction to have come.
 struct LinkProgress {
   using Reply = LinkProgressReply;
   ClusterId site;

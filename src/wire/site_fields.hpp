@@ -20,9 +20,12 @@ auto fields(Of<SiteReadReply> auto& m) { return std::tie(m.pages, m.postponed); 
 constexpr MessageKind kind(Type<SiteRead>) { return {0, "site_read"}; }
 auto fields(Of<SiteRead> auto& m) { return std::tie(m.partitions, m.bytes_max, m.wait, m.direct); }
 auto fields(Of<PartitionDots> auto& m) { return std::tie(m.partition, m.seen); }
-auto fields(Of<Confirmation> auto& m) { return std::tie(m.partition, m.seen, m.delivered_ms, m.bytes_left); }
+auto fields(Of<Moment> auto& m) { return std::tie(m.boot, m.ms); }
+auto fields(Of<Confirmation> auto& m) {
+  return std::tie(m.partition, m.seen, m.delivered_ms, m.bytes_left, m.delivered_at);
+}
 constexpr MessageKind kind(Type<SiteCheckpointReply>) { return {3, "site_checkpoint_reply"}; }
-auto fields(Of<SiteCheckpointReply> auto& m) { return std::tie(m.time_ms, m.partitions); }
+auto fields(Of<SiteCheckpointReply> auto& m) { return std::tie(m.time_ms, m.began, m.partitions); }
 constexpr MessageKind kind(Type<SiteCheckpoint>) { return {2, "site_checkpoint"}; }
 auto fields(Of<SiteCheckpoint> auto& m) { return std::tie(m.confirmations); }
 auto fields(Of<PartitionRows> auto& m) { return std::tie(m.partition, m.rows, m.base, m.offer, m.unclaimed); }
@@ -98,7 +101,7 @@ auto fields(Of<CopyProgress> auto& m) { return std::tie(m.source, m.epoch); }
 auto fields(Of<BucketRules> auto& m) { return std::tie(m.bucket, m.replace, m.ttl_ms, m.atomic_items); }
 constexpr MessageKind kind(Type<SiteHelloReply>) { return {27, "site_hello_reply"}; }
 auto fields(Of<SiteHelloReply> auto& m) {
-  return std::tie(m.cluster, m.partitions, m.latest_ms, m.consumer, m.members, m.buckets, m.seen);
+  return std::tie(m.cluster, m.partitions, m.consumer, m.members, m.buckets, m.seen);
 }
 constexpr MessageKind kind(Type<SiteHello>) { return {26, "site_hello"}; }
 auto fields(Of<SiteHello> auto& m) { return std::tie(m.inspect, m.subscribe); }
@@ -113,7 +116,7 @@ auto fields(Of<SiteDigestsReply> auto& m) { return std::tie(m.rows, m.reached, m
 constexpr MessageKind kind(Type<SiteDigests>) { return {30, "site_digests"}; }
 auto fields(Of<SiteDigests> auto& m) { return std::tie(m.partition, m.ranges, m.sum); }
 constexpr MessageKind kind(Type<LinkProgressReply>) { return {33, "link_progress_reply"}; }
-auto fields(Of<LinkProgressReply> auto& m) { return std::tie(m.partitions, m.problem, m.refused); }
+auto fields(Of<LinkProgressReply> auto& m) { return std::tie(m.now, m.partitions, m.problem, m.refused); }
 constexpr MessageKind kind(Type<LinkProgress>) { return {32, "link_progress"}; }
 auto fields(Of<LinkProgress> auto& m) { return std::tie(m.site, m.consumer); }
 constexpr MessageKind kind(Type<LinkResyncReply>) { return {35, "link_resync_reply"}; }

@@ -78,19 +78,31 @@ struct PartitionDots {
   causal::Seen seen;  ///< abbreviated
 };
 
+/// A time by the monotonic clock of one process. Unlike a wall time it is never set back, but it can be compared only
+/// with another of the same `boot`.
+struct Moment {
+  std::uint64_t boot{};  ///< the process's nonce
+  std::uint64_t ms{};
+  friend bool operator==(const Moment&, const Moment&) = default;
+};
+
 /// How far a consumer has come in one partition.
 struct Confirmation {
   PartitionId partition;
   causal::Seen seen;             ///< what a majority of the sink's replicas has seen
   std::uint64_t delivered_ms{};  ///< it has all writes that were done by this time of the source; 0: unknown
   std::uint64_t bytes_left{};
+  /// It also has all writes that were done by this moment of a node of the site that gets the message. In a
+  /// SiteCheckpoint it is left out if it is that of the previous confirmation.
+  std::optional<Moment> delivered_at{};
 };
 
 struct SiteCheckpointReply {
   std::uint64_t time_ms{};  ///< had certainly passed at the source before its survey began
+  Moment began{};           ///< likewise
   /// For each partition of which a majority has answered, the union of their `seen`. Actors that the confirmation
   /// covers are left out, so the set is empty if the partition is delivered up to `time_ms` already.
-  std::vector<PartitionDots> partitions;
+  std::vector<PartitionDots> partitions{};
 };
 struct SiteCheckpoint {
   using Reply = SiteCheckpointReply;

@@ -384,16 +384,21 @@ TEST_CASE("the last replica of a source sends its rows, and the rows that it has
   CHECK(scene.values(1, scene.named(0)).size() == 1);
 }
 
-// A known fault: a wait compares times of the source's clock, so a checkpoint from before the jump seems to be later.
-TEST_CASE("a wait lasts until the writes have crossed, also after the source's clock was set back" *
-          doctest::should_fail()) {
-  PullScene scene(1, 2, 1);
-  ensure(scene.link({0, 1}) && scene.wait({0, 1}), "the link catches up");
-  scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("awaited") ? 3s : 0s; };
-  scene.write(0, scene.named(0), "awaited");
-  scene.world(0).host(0).clock().jump(-1min);
-  ensure(scene.wait({0, 1}, 2min).has_value(), "the wait ends");
-  CHECK(scene.values(1, scene.named(0)).size() == 1);
+TEST_CASE("a wait lasts until the writes have crossed, and no longer, if the source's clock is set back") {
+  for (const SiteIndex at : {0, 1}) {
+    for (const Duration jump_after : {0ms, 500ms}) {
+      CAPTURE(at);
+      PullScene scene(1, 2, 1);
+      REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+      scene.run_for(3s);
+      scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("awaited") ? 3s : 0s; };
+      scene.write(0, scene.named(0), "awaited");
+      scene.agenda().after(jump_after, [&] { scene.world(0).host(0).clock().jump(-1h); });
+      scene.run_for(1ms);
+      CHECK(scene.finish([&](const auto& done) { scene.LinkedWorlds::wait({0, 1}, at, scene.now() + 10s, done); }));
+      CHECK(scene.values(1, scene.named(0)).size() == 1);
+    }
+  }
 }
 
 TEST_CASE("clusters that cannot be linked are refused with the reason, and stay unchanged") {

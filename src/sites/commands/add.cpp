@@ -43,7 +43,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
       const ring::Link& link = *sites().find_link(request_.name);
       source_.id = link.cluster;
       // New addresses must work by themselves, without those of the members.
-      if (request_.endpoint.addresses.empty()) source_.endpoint = endpoint_of(link);
+      if (request_.endpoint.addresses.empty()) source_.endpoint = port::endpoint_of(link);
       source_.endpoint.login = request_.endpoint.login.empty() ? link.login : request_.endpoint.login;
     }
     call_for_client(runner_, source_.endpoint, source_.id, wire::SiteHello{.inspect = !request_.update},

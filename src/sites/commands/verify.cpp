@@ -120,7 +120,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
       suspects_.merge(keys);
       return runner_.now() < ends_at && suspects_.size() < suspects_max;
     };
-    walk_digests(runner_, {endpoint_of(link_), link_.cluster, std::move(spans), visit},
+    walk_digests(runner_, {port::endpoint_of(link_), link_.cluster, std::move(spans), visit},
                  std::bind_front(&Verifier::on_scanned, shared_from_this()));
   }
 
@@ -152,7 +152,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
         if (suspects_.contains(key) && suspects_.at(key) == both) unchanged_.insert(suspects_.extract(key));
       return true;
     };
-    walk_digests(runner_, {endpoint_of(link_), link_.cluster, spans_of(suspects_, runner_.ring()), visit},
+    walk_digests(runner_, {port::endpoint_of(link_), link_.cluster, spans_of(suspects_, runner_.ring()), visit},
                  std::bind_front(&Verifier::on_rechecked, shared_from_this()));
   }
 

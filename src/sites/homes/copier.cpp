@@ -43,16 +43,17 @@ std::vector<wire::Copied> Copier::progress() {
   follow_ring();
   std::vector<wire::Copied> copied;
   for (const auto& [id, partition] : partitions_)
-    if (partition->position) copied.push_back({id, partition->position->time_ms, partition->epoch});
+    if (partition->position) copied.push_back({id, partition->position->time_ms, partition->last_pass.epoch});
   return copied;
 }
 
-std::uint64_t Copier::copied_ms(PartitionId partition) const {
-  if (selection_.empty()) return exchanged_ms_;
+Progress Copier::copied(PartitionId partition) const {
+  if (selection_.empty()) return exchanged_;
   const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return {};
   // The saved time of an idle partition can be days old. Taken for the lag, it would suspend the link.
-  if (found == partitions_.end() || found->second->epoch == Epoch()) return 0;
-  return std::min(exchanged_ms_, found->second->position->time_ms);
+  const Progress& passed = found->second->last_pass.progress;
+  return {std::min(exchanged_.time_ms, passed.time_ms), std::min(exchanged_.requested, passed.requested)};
 }
 
 std::optional<Error> Copier::problem() const {
@@ -85,12 +86,13 @@ void Copier::follow_ring() {
 
 void Copier::exchange() {
   if (!assignment_.running || std::exchange(is_exchanging_, true)) return;
-  exchange_homes(runner_, assignment_.source, [this, self = shared_from_this()](Result<SourceHomes> theirs) {
+  const auto on_exchanged = [this, self = shared_from_this(), requested = runner_.now()](Result<SourceHomes> theirs) {
     is_exchanging_ = false;
     exchange_error_ = theirs ? std::nullopt : std::optional(theirs.error());
     follow_ring();
-    if (theirs) exchanged_ms_ = theirs->time_ms;
-  });
+    if (theirs) exchanged_ = {theirs->time_ms, requested};
+  };
+  exchange_homes(runner_, assignment_.source, on_exchanged);
 }
 
 const ring::Key& Copier::row_of(Partition& partition) const {
@@ -189,12 +191,12 @@ void Copier::on_reply(const std::vector<PartitionPtr>& asked, PageContext contex
   for (const PartitionPtr& partition : asked) {
     const auto current = partitions_.find(partition->id);
     if (!assignment_.running || current == partitions_.end() || current->second != partition) continue;
-    apply(partition, std::move(pages[partition->id]), {partition->id, reply->time_ms, reply->epoch}, shared);
+    apply(partition, std::move(pages[partition->id]), {{reply->time_ms, shared->requested}, reply->epoch}, shared);
   }
   end_part();
 }
 
-void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, wire::Copied reached,
+void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, Pass reached,
                    const std::shared_ptr<const PageContext>& context) {
   CopyPosition next = *partition->position;
   if (page.error) {
@@ -206,11 +208,11 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, w
   if (!page.position.empty()) next.feed = std::move(page.position);
   if (page.first_pass) next.compared_to = page.reached;
   // Under load every reply may be behind. A pass still has all writes from before its first page.
-  wire::Copied pass = page.behind ? partition->pass.value_or(reached) : reached;
+  Pass pass = page.behind ? partition->pass.value_or(reached) : reached;
   pass.epoch = std::min(pass.epoch, reached.epoch);
   const bool ends_pass = page.reached.empty();
   const bool ends_comparison = ends_pass && page.first_pass;
-  if (ends_pass && pass.time_ms != 0) next.time_ms = pass.time_ms;
+  if (ends_pass && pass.progress.time_ms != 0) next.time_ms = pass.progress.time_ms;
   // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to
   // rest.
   const bool is_worth_saving = page.first_pass || !page.changes.empty();
@@ -223,7 +225,7 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, w
     partition->position = next;
     partition->position->missed_replica |= written->missed_replica;
     partition->pass = ends_pass ? std::nullopt : std::optional(pass);
-    if (ends_pass) partition->epoch = pass.epoch;
+    if (ends_pass) partition->last_pass = pass;
     partition->is_unsaved |= is_worth_saving;
     partition->failures = 0;
     if (ends_comparison) {

@@ -31,25 +31,30 @@ class Copier : public std::enable_shared_from_this<Copier> {
   std::vector<wire::Copied> progress();
 
   // See Service.
-  std::uint64_t copied_ms(PartitionId partition) const;
+  Progress copied(PartitionId partition) const;
   std::optional<Error> problem() const;
   void resync(PartitionId id);
 
  private:
   static constexpr std::uint32_t reply_bytes_min = 16 * 1024;
 
+  /// What a pass of the feed proves once it has ended.
+  struct Pass {
+    Progress progress;
+    Epoch epoch;  ///< as in wire::Copied
+  };
+
   /// A partition that starts over gets a new object, so that work under way cannot advance it.
   struct Partition {
     PartitionId id;
     std::optional<CopyPosition> position{};  ///< unset until it is loaded
     ring::Key row{};                         ///< set by row_of()
-    Epoch epoch{};                           ///< as in wire::Copied; zero until this node has made a whole pass
+    Pass last_pass{};                        ///< zero until this node has made a whole pass
     bool uses_row{};                         ///< its position is being loaded or saved
     bool is_unsaved{};
-    /// What the end of the feed's present pass will prove; nothing if another node began it. Unset between passes.
-    std::optional<wire::Copied> pass = wire::Copied();
-    Error error{};             ///< of the last failure
-    std::uint32_t failures{};  ///< in a row
+    std::optional<Pass> pass = Pass();  ///< zero if another node began it, and unset between passes
+    Error error{};                      ///< of the last failure
+    std::uint32_t failures{};           ///< in a row
     Instant read_at{};
     Instant save_at{};
     Instant compare_at{};  ///< if the last comparison has missed a replica
@@ -66,7 +71,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
 
   void read();
   void on_reply(const std::vector<PartitionPtr>& asked, PageContext context, Result<wire::SiteChangesReply> reply);
-  void apply(const PartitionPtr& partition, wire::PartitionChanges page, wire::Copied reached,
+  void apply(const PartitionPtr& partition, wire::PartitionChanges page, Pass reached,
              const std::shared_ptr<const PageContext>& context);
   void on_failure(Partition& partition, Error error);
   /// Ends one part of the round, and with the last one the round.
@@ -83,7 +88,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
   std::size_t loads_{};
 
   bool is_exchanging_{};
-  std::uint64_t exchanged_ms_{};  ///< the source's time at which it had no later homes than `selection_` reflects
+  Progress exchanged_;  ///< when the source had no later homes than `selection_` reflects
   std::optional<Error> exchange_error_;
 
   std::uint64_t rounds_{};

@@ -31,9 +31,9 @@ void Service::poll(const std::vector<Assignment>& assignments) {
   for (const auto& [source, copier] : before) copier->stop();
 }
 
-std::uint64_t Service::copied_ms(ClusterId source, PartitionId partition) const {
+Progress Service::copied(ClusterId source, PartitionId partition) const {
   const Copier* copier = find(source);
-  return copier != nullptr ? copier->copied_ms(partition) : 0;
+  return copier != nullptr ? copier->copied(partition) : Progress();
 }
 
 std::optional<Error> Service::problem(ClusterId source) const {

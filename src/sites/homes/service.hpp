@@ -25,9 +25,8 @@ class Service {
   /// Takes one assignment for each link. Call it about every second.
   void poll(const std::vector<Assignment>& assignments);
 
-  /// Returns the time of `source` up to which the partition's copies have its atomic writes, or 0 if that is unknown.
-  /// Only the partition's puller knows it. It also advances if no bucket has its home there.
-  std::uint64_t copied_ms(ClusterId source, PartitionId partition) const;
+  /// Only the partition's puller knows the result. It also advances if no bucket has its home at `source`.
+  Progress copied(ClusterId source, PartitionId partition) const;
   /// Returns why the copies from `source` do not advance at present.
   std::optional<Error> problem(ClusterId source) const;
   /// Compares the partition with `source` again and repairs its copies, if this node is its puller.

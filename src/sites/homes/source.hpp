@@ -1,19 +1,12 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "base/ids.hpp"
 #include "port/sites.hpp"
 #include "ring/sites.hpp"
-
-namespace starling::sites {
-
-inline port::SiteEndpoint endpoint_of(const ring::Link& link) {
-  return {.addresses = link.addresses, .login = link.login, .members = link.members};
-}
-
-}  // namespace starling::sites
 
 namespace starling::sites::homes {
 
@@ -24,13 +17,19 @@ struct Source {
   port::SiteEndpoint endpoint;
 };
 
-inline Source source_of(const ring::Link& link) { return {link.name, link.cluster, endpoint_of(link)}; }
+inline Source source_of(const ring::Link& link) { return {link.name, link.cluster, port::endpoint_of(link)}; }
 
 /// This node's share of one link.
 struct Assignment {
   Source source;
   std::vector<PartitionId> partitions;  ///< of which it is the puller
   bool running{};                       ///< false while the link is paused
+};
+
+/// The copies of a partition have all atomic writes that were done at their source by these times. Zero means unknown.
+struct Progress {
+  std::uint64_t time_ms{};  ///< by the source's clocks
+  Instant requested{};      ///< by this node's
 };
 
 }  // namespace starling::sites::homes

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "feed/feed.hpp"
-#include "sites/homes/source.hpp"
 #include "sites/pull/window.hpp"
 
 namespace starling::sites {
@@ -32,7 +31,7 @@ class Channel {
   void call(Request request, feed::Callback<typename Request::Reply> then, Duration wait = {}) {
     if (!is_open())
       return feed_.runner().after({}, [then] { then(fail(ErrorCode::unavailable, "the link has stopped")); });
-    port::SiteRoute route{endpoint_of(*link()), wait, std::exchange(prefers_another_node_, false)};
+    port::SiteRoute route{port::endpoint_of(*link()), wait, std::exchange(prefers_another_node_, false)};
     feed_.runner().call(std::move(route), source_, std::move(request), std::move(then));
   }
   /// Makes the next calls go to another node of the source, if there is one.

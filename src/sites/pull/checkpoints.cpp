@@ -60,19 +60,31 @@ void Checkpoints::on_surveyed(const std::vector<feed::Surveyed>& surveyed) {
       resolved.join(position.deferred());
       reported = causal::abbreviate(resolved, feed::surveyed_gaps_max);
     }
-    if (const auto time_ms = partition.targets.reach(resolved)) deliver(partition, *time_ms);
+    if (const auto reached = partition.targets.reach(resolved)) deliver(partition, *reached);
+    if (homes_.copied(channel_->source(), partition.id).requested >= partition.copying.received)
+      partition.copied = std::exchange(partition.copying, partition.delivered);
     chase(partition, offers);
     confirmed[partition.id] = confirmed_dots(reported, resolved, position.coming());
   }
   publish_deliveries();
   if (!offers.empty()) channel_->feed().apply(channel_->source(), offers, [](const auto&) {});
 
-  wire::SiteCheckpoint request{progress()};
-  std::erase_if(request.confirmations,
-                [&](const wire::Confirmation& one) { return !confirmed.contains(one.partition); });
-  for (wire::Confirmation& one : request.confirmations) one.seen = std::move(confirmed.at(one.partition));
-  channel_->call(std::move(request),
-                 std::bind_front(&Checkpoints::on_reply, shared_from_this(), runner_.now(), confirmed.size()));
+  const std::size_t asked = confirmed.size();
+  channel_->call(request_for(std::move(confirmed)),
+                 std::bind_front(&Checkpoints::on_reply, shared_from_this(), runner_.now(), asked));
+}
+
+wire::SiteCheckpoint Checkpoints::request_for(std::map<PartitionId, causal::Seen> confirmed) const {
+  wire::SiteCheckpoint request;
+  wire::Moment previous;
+  for (wire::Confirmation& one : progress()) {
+    if (!confirmed.contains(one.partition)) continue;
+    one.seen = std::move(confirmed.at(one.partition));
+    const wire::Moment at_source = partitions_->at(one.partition)->copied.began;
+    one.delivered_at = std::exchange(previous, at_source) != at_source ? std::optional(at_source) : std::nullopt;
+    request.confirmations.push_back(std::move(one));
+  }
+  return request;
 }
 
 void Checkpoints::chase(Partition& partition, std::vector<wire::PartitionRows>& offers) const {
@@ -101,8 +113,8 @@ void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteChe
     if (!partitions_->contains(target.partition)) continue;
     Partition& partition = *partitions_->at(target.partition);
     if (planted(Bug::delivered_early)) target.seen = {};
-    partition.targets.add({std::move(target.seen), reply->time_ms, runner_.now()});
-    if (const auto time_ms = partition.targets.reach({})) deliver(partition, *time_ms);
+    partition.targets.add({std::move(target.seen), {reply->time_ms, reply->began, sent, runner_.now()}});
+    if (const auto reached = partition.targets.reach({})) deliver(partition, *reached);
   }
   publish_deliveries();
 
@@ -118,9 +130,10 @@ void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteChe
   }
 }
 
-void Checkpoints::deliver(Partition& partition, std::uint64_t time_ms) {
+void Checkpoints::deliver(Partition& partition, const Checkpoint& checkpoint) {
   if (partition.is_resyncing()) return;  // `link wait` also waits for a repair
-  partition.delivered_ms = unpublished_[partition.id] = time_ms;
+  partition.delivered = checkpoint;
+  unpublished_[partition.id] = checkpoint.time_ms;
   partition.clear_failures();
 }
 
@@ -139,10 +152,12 @@ std::vector<wire::Confirmation> Checkpoints::progress() const {
   std::vector<wire::Confirmation> all;
   for (const auto& [id, partition] : *partitions_) {
     const bool is_unread = partition->behind_since && !partition->position.is_in_pass() && samples > 0;
+    const homes::Progress copies = homes_.copied(channel_->source(), id);
     all.push_back(
         {.partition = id,
-         .delivered_ms = std::min(partition->delivered_ms, homes_.copied_ms(channel_->source(), id)),
-         .bytes_left = partition->large_bytes + (is_unread ? sampled_bytes / samples : partition->unread_bytes)});
+         .delivered_ms = std::min(partition->delivered.time_ms, copies.time_ms),
+         .bytes_left = partition->large_bytes + (is_unread ? sampled_bytes / samples : partition->unread_bytes),
+         .delivered_at = runner_.moment(std::min(partition->delivered.sent, copies.requested))});
   }
   return all;
 }

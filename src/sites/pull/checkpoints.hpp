@@ -22,7 +22,8 @@ class Checkpoints : public std::enable_shared_from_this<Checkpoints> {
   /// Begins a round, unless one is under way. Call it about once a second.
   void advance();
 
-  /// Returns how far each partition has come, copies of atomic keys included. The results have no dots.
+  /// Returns how far each partition has come, copies of atomic keys included. The results have no dots, and
+  /// their moments are this node's.
   std::vector<wire::Confirmation> progress() const;
   /// Returns the source's present time as this node estimates it.
   std::uint64_t source_time_ms(const port::View& view) const;
@@ -34,7 +35,9 @@ class Checkpoints : public std::enable_shared_from_this<Checkpoints> {
  private:
   void on_surveyed(const std::vector<feed::Surveyed>& surveyed);
   void on_reply(Instant sent, std::size_t asked, Result<wire::SiteCheckpointReply> reply);
-  void deliver(Partition& partition, std::uint64_t time_ms);
+  /// Returns the request that confirms these dots.
+  wire::SiteCheckpoint request_for(std::map<PartitionId, causal::Seen> confirmed) const;
+  void deliver(Partition& partition, const Checkpoint& checkpoint);
   void publish_deliveries();
   /// Acts on a target that should have been reached by now.
   void chase(Partition& partition, std::vector<wire::PartitionRows>& offers) const;

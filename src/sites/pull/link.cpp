@@ -130,7 +130,7 @@ wire::LinkReport Link::report(const ring::Link& link, const port::View& view) co
   for (wire::Confirmation& one : progress()) {
     const Partition& partition = *partitions_->at(one.partition);
     // The lag of a link that is down must not start again with each new puller.
-    if (partition.delivered_ms == 0)
+    if (partition.delivered.time_ms == 0)
       one.delivered_ms = channel_->feed().progress().delivered_ms(link.cluster, one.partition);
     add_progress(report, one, now_ms, view.now - partition.progress_known_at);
     report.resyncing += partition.is_resyncing() ? 1 : 0;

@@ -143,11 +143,12 @@ wire::Confirmation Links::progress_of(const ring::Consumer& consumer, PartitionI
   const auto backlog = backlogs_.find({consumer.name, partition});
   return {.partition = partition,
           .delivered_ms = known->delivered_ms,
-          .bytes_left = std::max(known->bytes_left, backlog != backlogs_.end() ? backlog->second : 0)};
+          .bytes_left = std::max(known->bytes_left, backlog != backlogs_.end() ? backlog->second : 0),
+          .delivered_at = known->delivered_at};
 }
 
 wire::LinkProgressReply Links::progress(const wire::LinkProgress& request) const {
-  wire::LinkProgressReply reply;
+  wire::LinkProgressReply reply{runner_.moment(runner_.now())};
   if (request.consumer) {
     if (const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(request.site))
       for (const PartitionId id : pulled_) reply.partitions.push_back(progress_of(*consumer, id));

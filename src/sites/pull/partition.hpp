@@ -61,8 +61,10 @@ class Partition {
 
   // Checkpoints.
   Targets targets;
-  std::uint64_t delivered_ms{};  ///< the time of the last target that it has reached, or 0
-  Instant progress_known_at;     ///< when it last had such a time for its copies too, or was taken on
+  Checkpoint delivered;       ///< of the last target that it has reached; all zero until then
+  Checkpoint copying;         ///< that one or an earlier, which the copies of atomic keys have yet to pass
+  Checkpoint copied;          ///< the last one that they have passed too
+  Instant progress_known_at;  ///< when it last had a delivered time for rows and copies, or was taken on
 
   /// Takes the replica's present `seen`, and doubts the coming dots if they are overdue.
   void on_surveyed(causal::Seen own, Instant now);

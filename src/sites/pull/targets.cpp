@@ -14,18 +14,19 @@ void Targets::add(Target target) {
   targets_.push_back(std::move(target));
 }
 
-std::optional<std::uint64_t> Targets::reach(const causal::Seen& seen) {
+std::optional<Checkpoint> Targets::reach(const causal::Seen& seen) {
   // An older target may never be covered: it can name a write in doubt that the source has since lost.
   const auto reached =
       std::find_if(targets_.rbegin(), targets_.rend(), [&](const Target& one) { return seen.covers(one.dots); });
   if (reached == targets_.rend()) return std::nullopt;
-  const std::uint64_t time_ms = reached->time_ms;
+  const Checkpoint checkpoint = reached->checkpoint;
   targets_.erase(targets_.begin(), reached.base());
-  return time_ms;
+  return checkpoint;
 }
 
 const Targets::Target* Targets::received_by(Instant then) const {
-  const auto later = std::ranges::upper_bound(targets_, then, {}, &Target::received);
+  const auto later =
+      std::ranges::upper_bound(targets_, then, {}, [](const Target& one) { return one.checkpoint.received; });
   return later == targets_.begin() ? nullptr : &*std::prev(later);
 }
 

@@ -6,23 +6,31 @@
 
 #include "base/time.hpp"
 #include "causal/seen.hpp"
+#include "wire/site_messages.hpp"
 
 namespace starling::sites {
+
+/// When a checkpoint was taken.
+struct Checkpoint {
+  std::uint64_t time_ms{};  ///< these two as in wire::SiteCheckpointReply
+  wire::Moment began{};
+  Instant sent{};      ///< by the puller's clock, before it was taken
+  Instant received{};  ///< and after
+};
 
 /// The checkpoints of one partition that the sink has yet to reach.
 class Targets {
  public:
-  /// Every write that was done at the source by `time_ms` is among `dots`, or was at the sink before.
+  /// Every write that was done at the source before the checkpoint is among `dots`, or was at the sink already.
   struct Target {
     causal::Seen dots;
-    std::uint64_t time_ms{};
-    Instant received;
+    Checkpoint checkpoint;
   };
 
   /// Keeps only a few: the oldest, so that a sink that is far behind still reaches one, and some recent ones.
   void add(Target target);
-  /// Drops the newest target that `seen` covers, and all before it. Returns its time, if there is one.
-  std::optional<std::uint64_t> reach(const causal::Seen& seen);
+  /// Drops the newest target that `seen` covers, and all before it. Returns its checkpoint, if there is one.
+  std::optional<Checkpoint> reach(const causal::Seen& seen);
   /// Returns the newest target that was received by then, or null.
   const Target* received_by(Instant then) const;
 

@@ -107,10 +107,10 @@ TEST_CASE("relayed dots that are overdue leave the offers, which then require th
 
 TEST_CASE("a sink reaches a target however far it is behind, and may skip one") {
   Targets targets;
-  for (std::uint64_t n = 1; n <= 100; ++n) targets.add({dots({n}), n, {}});
+  for (std::uint64_t n = 1; n <= 100; ++n) targets.add({dots({n}), {.time_ms = n}});
   CHECK_FALSE(targets.reach({}));
-  CHECK(targets.reach(dots({1})) == 1);
-  CHECK(targets.reach(dots({100})) == 100);
+  CHECK(targets.reach(dots({1})).value().time_ms == 1);
+  CHECK(targets.reach(dots({100})).value().time_ms == 100);
   CHECK(targets.received_by({1h}) == nullptr);
 }
 
