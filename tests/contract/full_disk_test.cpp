@@ -123,6 +123,19 @@ TEST_CASE("a node starts on a full disk although another program takes all space
   }
 }
 
+// A node looks for free space only after a refusal, and these commands cause none.
+TEST_CASE("after writes that the reserve has admitted, the next write notices free space") {
+  Full disk(reserve_bytes / 8);
+  REQUIRE(disk.machine.engine().begin_on_reserve());
+  disk.machine.engine().rollback();
+  for (int i = 0; i < 3; ++i) {
+    REQUIRE(disk.run(SaveRecord{"ring", Bytes(10, 'r')}));
+    REQUIRE(disk.machine.engine().maintain(Engine::Pace::idle));
+  }
+  disk.machine.mount().capacity += 10'000'000;
+  CHECK(disk.put(0, 20));
+}
+
 TEST_CASE("the reserve survives a power loss, so a node starts on a disk that has filled up meanwhile") {
   Full disk(1'000'000);
   disk.machine.mount().lose_power(Fate::nothing_survives());

@@ -37,6 +37,7 @@ Result<> FreeSpace::may_grow() {
 Result<> FreeSpace::use_reserve() {
   if (reserve_bytes_ == 0) return refusal();
   on_full();
+  check_due_ = true;  // the node looks for free space only after a refusal, and it sees none here
   store_.log().use_reserve(true);
   return {};
 }
