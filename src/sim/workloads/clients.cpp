@@ -234,7 +234,8 @@ void Clients::attempt(OpId id, HostIndex host) {
   if (op.replace && !policy.defaults_of(plain_key(op.key).bucket()).replace) request.options.replace = true;
   if (request.options.request_id != 0 && std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0)
     request.options.retry_age_ms = std::chrono::ceil<std::chrono::milliseconds>(world_.now() - op.began).count();
-  const Duration waits = world_.host(host).frozen() && random_.chance(1, 2) ? hangs_up_early : hangs_up;
+  const Duration long_poll = op.ranged == Op::Ranged::watch ? op.patience.value() : 0s;
+  const Duration waits = world_.host(host).frozen() && random_.chance(1, 2) ? hangs_up_early : hangs_up + long_poll;
   const auto on_reply = [=, this](const std::optional<Results>& reply) {
     reply ? on_answer(id, number, *reply) : on_outcome(id, number, unknown, "the connection broke");
   };
