@@ -26,7 +26,8 @@ bool is_attempt_of(const Sibling& sibling, std::uint64_t request) {
 /// other, and dropping it would lose both writes.
 bool has_only_attempts(const Object& object, std::uint64_t request) {
   return has_attempt(object, request) && std::ranges::all_of(object.siblings, [&](const Sibling& sibling) {
-           return is_retry_record(sibling) || is_attempt_of(sibling, request);
+           return is_retry_record(sibling) || (sibling.flags & dropped_attempt_flag) != 0 ||
+                  is_attempt_of(sibling, request);
          });
 }
 
@@ -106,18 +107,23 @@ void RetryRecords::apply_to(Object& result) const {
     else if (is_retry_record(*place))
       place->flags |= record.flags;
   }
-  std::vector<std::uint64_t> replaced;
-  // To the client, all attempts are one write. Once a different write has replaced one of them, all count as replaced.
-  for (const auto& [dot, request] : attempts_)
-    if (result.find(dot) == nullptr && !has_only_attempts(result, request)) replaced.push_back(request);
+  std::vector<std::uint64_t> marked;
   // A late attempt has a dot that the replacing write did not cover. Only the mark keeps it from reviving the value.
   for (const Sibling& sibling : result.siblings) {
     const auto is_marked = [&](const Sibling& record) {
       return (record.flags & write_replaced_flag) != 0 && is_attempt_of(sibling, recorded_request(record));
     };
-    if (!sibling.tombstone && std::ranges::any_of(records_, is_marked)) replaced.push_back(sibling.request);
+    if (!sibling.tombstone && std::ranges::any_of(records_, is_marked)) marked.push_back(sibling.request);
   }
-  for (const std::uint64_t request : replaced) mark_replaced(result, request);
+  // To the client, all attempts are one write. Once a different write has replaced one of them, all count as replaced.
+  std::vector<std::uint64_t> replaced;
+  for (const auto& [dot, request] : attempts_)
+    if (result.find(dot) == nullptr) replaced.push_back(request);
+  // Two overwrites can each replace an attempt of the other. So they go in turn, and the last one stays.
+  std::ranges::sort(replaced);
+  for (const std::uint64_t request : marked) mark_replaced(result, request);
+  for (const std::uint64_t request : replaced)
+    if (!has_only_attempts(result, request)) mark_replaced(result, request);
 }
 
 }  // namespace starling::causal

@@ -8,6 +8,7 @@
 #include "base/planted.hpp"
 #include "base/printable.hpp"
 #include "causal/codec.hpp"
+#include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
 #include "ring/ring.hpp"
 #include "storage/change_search.hpp"
@@ -139,7 +140,7 @@ void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
   Slot& slot = this->slot(partition);
   causal::PartitionState issuer(slot.last_drop.actor, slot.last_drop.n, slot.state.seen());
   slot.last_drop = issuer.issue(filled.context, random_, site_);
-  causal::Sibling tombstone{.dot = slot.last_drop, .tombstone = true};
+  causal::Sibling tombstone{.dot = slot.last_drop, .tombstone = true, .flags = causal::dropped_attempt_flag};
   for (const causal::Sibling& sibling : filled.siblings) tombstone.hlc = std::max(tombstone.hlc, sibling.hlc);
   filled = causal::put(std::move(filled), {}, std::move(tombstone));
   slot.state.observe(filled);

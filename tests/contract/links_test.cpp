@@ -2,6 +2,7 @@
 
 #include "base/request_name.hpp"
 #include "causal/site_actor.hpp"
+#include "causal/visibility.hpp"
 #include "contract/linked_shards.hpp"
 #include "storage/records.hpp"
 
@@ -118,6 +119,26 @@ FOR_EACH_DISK("a stranded attempt that a link has read goes at the sink when the
   deliver(peer, "a", first);
   pull_link(sink, peer);
   CHECK(causal::live_dots(peer.get("a")) == std::vector{last});
+  CHECK(causal::live_dots(sink.get("a")) == std::vector{last});
+}
+
+FOR_EACH_DISK("two retried overwrites that have replaced each other leave one value, at both sites") {
+  auto [stranded, sink, peer] = LinkedShards();
+  for (LinkedStore* replica : {&stranded, &peer}) join_site(*replica, source_site);
+  const auto overwrite = [](LinkedStore& replica, std::uint64_t request, bool is_retry) {
+    storage::Put attempt = replica.put_command("a", std::to_string(request));
+    attempt.sibling.request = single_write | request;
+    attempt.sibling.flags = causal::overwrite_flag;
+    attempt.recorded = is_retry;
+    return ask<storage::PutAnswer>(replica, attempt);
+  };
+  overwrite(peer, 2, /*is_retry=*/true);
+  const causal::Dot last = overwrite(peer, 1, /*is_retry=*/true).dot;
+  deliver(peer, "a", overwrite(stranded, 1, /*is_retry=*/false));
+  pull_link(sink, peer);
+  deliver(peer, "a", overwrite(stranded, 2, /*is_retry=*/false));
+  CHECK(causal::live_dots(peer.get("a")) == std::vector{last});
+  pull_link(sink, peer);
   CHECK(causal::live_dots(sink.get("a")) == std::vector{last});
 }
 

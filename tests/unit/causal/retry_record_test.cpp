@@ -43,6 +43,35 @@ TEST_CASE("an attempt that has replaced everything else is not dropped") {
   CHECK(live_dots(join(after_retry(), last)) == std::vector<Dot>{{ActorId{1}, 1}});
 }
 
+/// Two overwrites were retried, and each retry has replaced the first attempt of the other.
+struct CrossedRetries {
+  static constexpr std::uint64_t other_id = single_write | 8;
+
+  static Object retry(ActorId actor, std::uint64_t request, const Object& replaced) {
+    Object object = with_value({}, {actor, 1}, request, replaced.context);
+    add_retry_record(object, {actor, 2}, request, 0);
+    return object;
+  }
+
+  const Object a_first = with_value({}, {ActorId{1}, 1}, retried_id);
+  const Object b_first = with_value({}, {ActorId{2}, 1}, other_id);
+  const Object a_retry = retry({3}, retried_id, b_first);
+  const Object b_retry = retry({4}, other_id, a_first);
+  const Object both_of_a = join(a_first, a_retry);
+  const Object both_of_b = join(b_first, b_retry);
+};
+
+TEST_CASE_FIXTURE(CrossedRetries, "of two writes that have replaced each other, one stays") {
+  CHECK(live_dots(join(both_of_a, both_of_b)).size() == 1);
+  CHECK(join(both_of_a, both_of_b) == join(both_of_b, both_of_a));
+  CHECK(live_dots(join(join(both_of_a, b_retry), both_of_b)).size() == 1);
+}
+
+// A known fault: each of two replicas meets only one replacement, and drops another write for good.
+TEST_CASE_FIXTURE(CrossedRetries, "also if two replicas have decided apart" * doctest::should_fail()) {
+  CHECK(join(join(both_of_a, b_retry), join(both_of_b, a_retry)).live());
+}
+
 TEST_CASE("a touch keeps its deadline when its other attempt goes with a replaced value") {
   const auto touched = [](Object object, Dot dot) {
     Sibling touch{
