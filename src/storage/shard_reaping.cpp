@@ -120,7 +120,9 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   slot.index->reaped_up_to(std::move(position));
   ReapedDots reaped;
   for (auto& [key, object] : *rows) {
-    if (reap.excludes && !slot.state.seen().base().covers(object.context)) continue;
+    // A link can bring an old value at any time, also to a new replica, which gets no row that has only a context.
+    const bool needs_seen = reap.excludes || (site_ && ring::holds_plain_values(key.kind));
+    if (needs_seen && !slot.state.seen().base().covers(object.context)) continue;
     Place place = place_of(reap.partition, key, object, true);
     place.asked_for = object.live();  // otherwise no digest is cached
     const auto goes = [&](const causal::Sibling& sibling) {

@@ -142,6 +142,22 @@ FOR_EACH_DISK("two retried overwrites that have replaced each other leave one va
   CHECK(causal::live_dots(sink.get("a")) == std::vector{last});
 }
 
+FOR_EACH_DISK("a tombstone stays until a new replica would learn from `seen` what it has deleted") {
+  auto [source, sink, newcomer] = LinkedShards();
+  join_site(sink, ClusterId{2});
+  const auto deleted = replace_value(source, "a", "1");
+  remove(source, "a");
+  merge_linked(sink, LinkPass().read(source));  // without its offer
+  build(sink);
+  reap(sink, {});
+  pull_within_site(newcomer, sink);
+  deliver(newcomer, "a", deleted);  // from a stale replica of any site
+  CHECK_FALSE(newcomer.get("a").live());
+
+  pull_link(sink, source);
+  CHECK(reap(sink, {}).reaped == 1);
+}
+
 FOR_EACH_DISK("a cluster takes actors of its site once it is linked") {
   LinkedStore store;
   CHECK_FALSE(causal::is_of_site(replace_value(store, "a", "1").dot.actor, source_site));
