@@ -154,7 +154,15 @@ void Replica::on_held(NodeId, const wire::ReplicaHeld& request, Callback<wire::R
   const auto last = key_in(partition, request.last, ring);
   if (!after || !last) return then(std::unexpected(after ? last.error() : after.error()));
   const Token end = last->bytes.empty() ? ring.last_token(partition) : last->token;
-  list_held({partition, ring.first_token(partition), end, *after}, {}, std::move(then));
+  const storage::RemainingKeys keys{partition, ring.first_token(partition), end, *after};
+  auto list = [this, keys, required = request.required,
+               then = std::move(then)](const Result<storage::SurveyAnswer>& own) {
+    if (!own) return then(std::unexpected(own.error()));
+    if (!own->partitions.at(0).seen.covers(required))
+      return then(fail(ErrorCode::not_ready, "the replica has missed deletes that are reaped"));
+    list_held(keys, {}, then);
+  };
+  runner_.store<storage::SurveyAnswer>(storage::Survey{{partition}}, std::move(list));
 }
 
 void Replica::list_held(storage::RemainingKeys keys, causal::Seen held, Callback<wire::ReplicaHeldReply> then) {

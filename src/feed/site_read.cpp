@@ -166,7 +166,8 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
     if (const auto replica = take_replica(partition); replica && (needed > 0 || !may_hang(*replica))) {
       ++unanswered_;
       return runner_.ask(*replica,
-                         wire::ReplicaHeld{id, runner_.ring().version(id), partition.read.after, page.complete_to},
+                         wire::ReplicaHeld{id, runner_.ring().version(id), partition.read.after, page.complete_to,
+                                           page.seen.up_to(page.reaped)},
                          std::bind_front(&PendingRead::on_held, shared_from_this(), id, needed));
     }
     if (needed == 0) return;

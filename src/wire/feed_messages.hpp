@@ -34,6 +34,8 @@ struct ReplicaHeld {
   Epoch version;
   Bytes after;  ///< empty: from the start
   Bytes last;   ///< empty: to the end
+  /// A replica that has not seen all these dots refuses. They include reaped deletes, whose values it may still hold.
+  causal::Seen required;
 };
 
 struct ReplicaSurveyReply {

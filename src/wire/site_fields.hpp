@@ -41,7 +41,7 @@ auto fields(Of<ReplicaRead> auto& m) { return std::tie(m.assumed_sites, m.partit
 constexpr MessageKind kind(Type<ReplicaHeldReply>) { return {7, "replica_held_reply"}; }
 auto fields(Of<ReplicaHeldReply> auto& m) { return std::tie(m.held); }
 constexpr MessageKind kind(Type<ReplicaHeld>) { return {6, "replica_held"}; }
-auto fields(Of<ReplicaHeld> auto& m) { return std::tie(m.partition, m.version, m.after, m.last); }
+auto fields(Of<ReplicaHeld> auto& m) { return std::tie(m.partition, m.version, m.after, m.last, m.required); }
 constexpr MessageKind kind(Type<ReplicaSurveyReply>) { return {9, "replica_survey_reply"}; }
 auto fields(Of<ReplicaSurveyReply> auto& m) { return std::tie(m.partitions); }
 auto fields(Of<ReplicaSurvey::Partition> auto& m) { return std::tie(m.partition, m.version, m.known); }

@@ -130,6 +130,36 @@ TEST_CASE("a link goes on while the only replica that could claim a relayed dot 
   for (HostIndex host = 0; host < 3; ++host) CHECK(scene.seen(2, host).covers(scene.seen(0, 0)));
 }
 
+TEST_CASE("a replica that has missed a resync brings no deleted value to a further site") {
+  for (HostIndex stale = 0; stale < 3; ++stale) {
+    CAPTURE(stale);
+    PullScene scene(1, 3);
+    World& middle = scene.world(1);
+    REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+    for (const HostIndex other : {(stale + 1) % 3, (stale + 2) % 3}) middle.host(other).kill();
+    scene.write(0, scene.named(0), "deleted");
+    scene.run_for(15s);
+    REQUIRE(scene.seen(1, stale).covers(scene.seen(0, 0)));
+    scene.change(0, ring::SitesChange::Kind::pause, 1);
+    middle.host(stale).kill();
+    scene.delete_and_reap(0, scene.named(0));
+    for (const HostIndex other : {(stale + 1) % 3, (stale + 2) % 3}) middle.host(other).start();
+    scene.run_for(10s);
+    scene.change(0, ring::SitesChange::Kind::resume, 1);
+    REQUIRE(scene.wait({0, 1}));
+
+    REQUIRE(scene.noticed(1, port::NoticeKind::link_resynced) > 0);
+    scene.isolate(0);
+    middle.host(stale).start();
+    REQUIRE(scene.run_until([&] { return middle.all_ready(); }, 10s));
+    REQUIRE(scene.link({1, 2}));
+    REQUIRE_FALSE(scene.seen(1, stale).covers(scene.seen(0, 0)));
+    scene.run_for(30s);
+    REQUIRE(scene.wait({1, 2}));
+    CHECK(scene.values(2, scene.named(0)).empty());
+  }
+}
+
 TEST_CASE("a resync writes no tombstone before its node knows the time") {
   PullScene scene(1);
   scene.write(0, scene.named(0), "deleted");
