@@ -130,6 +130,39 @@ TEST_CASE("a link goes on while the only replica that could claim a relayed dot 
   for (HostIndex host = 0; host < 3; ++host) CHECK(scene.seen(2, host).covers(scene.seen(0, 0)));
 }
 
+/// In the cycle 0 > 1 > 2 > 0, site 0 deletes and reaps a value of site 2. Site 1 then resyncs without a replica, and
+/// defers a relayed dot. Returns the values that site 2 is left with.
+std::vector<Bytes> values_after_relayed_delete(bool was_written_before_links) {
+  PullScene scene(1, 3);
+  const auto write_at_one_node = [&](std::size_t key, const char* value) {
+    scene.world(2).ask(0, port::PutRequest{.key = scene.named(key), .value = value, .replace = true});
+  };
+  for (const char* value : {"replaced", "kept"}) write_at_one_node(1, value);
+  if (was_written_before_links) write_at_one_node(0, "deleted");
+  ensure(scene.link({2, 0}) && scene.link({1, 2}), "the sites are linked");
+  if (!was_written_before_links) write_at_one_node(0, "deleted");
+  scene.wait_all();
+  ensure(scene.values(0, scene.named(0)).size() == 1, "the value has crossed");
+  scene.delete_and_reap(0, scene.named(0));
+  scene.world(1).host(0).kill();
+  ensure(scene.link({0, 1}) && scene.wait({0, 1}) && scene.wait({1, 2}), "the links catch up");
+  const std::vector<Bytes> left = scene.values(2, scene.named(0));
+
+  scene.world(1).start_all();
+  scene.run_for(30s);
+  ensure(scene.values(2, scene.named(0)).empty(), "the delete arrives when the replica has returned");
+  return left;
+}
+
+TEST_CASE("a reaped delete passes through a site that lacks a replica") {
+  CHECK(values_after_relayed_delete(/*was_written_before_links=*/false).empty());
+}
+
+// A known fault: such a dot does not name its site, so site 1 defers it as perhaps its own, and cannot pass it on.
+TEST_CASE("so does the delete of a value that is older than the links" * doctest::should_fail()) {
+  CHECK(values_after_relayed_delete(/*was_written_before_links=*/true).empty());
+}
+
 TEST_CASE("a replica that has missed a resync brings no deleted value to a further site") {
   for (HostIndex stale = 0; stale < 3; ++stale) {
     CAPTURE(stale);

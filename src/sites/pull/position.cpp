@@ -62,6 +62,7 @@ wire::PartitionRead Position::next_read(PartitionId partition) {
       defers_next_pass_ = !relayed_.empty();
       forget_coming();
     }
+    wants_resync_ |= resync_count() % 2 == 1 && deferred().empty();
     return {.partition = partition, .since = since(), .resync = wants_resync_};
   }
   // Otherwise a long pass would bring back the writes that this site has sent meanwhile.
@@ -129,6 +130,7 @@ FinishedPass Position::finish_pass() {
   coming_.join(pass.row_dots);
   wants_resync_ = false;
   leave_out_deferred(offer, absent.has_value());
+  if (absent) count_resync(offer);
   relayed_.join(offer.relayed.without(offer.required));
   return {std::move(offer), std::move(absent), withholds};
 }
@@ -137,11 +139,23 @@ void Position::leave_out_deferred(causal::Offer& offer, bool is_resync) {
   const bool defers = std::exchange(defers_next_pass_, false);
   if (defers) deferred_.dots.join(offer.relayed.without(offer.required));
   if (deferred_.dots.empty()) return;
-  // The silent replica may have a value whose tombstone the source has reaped. These gaps cause another resync then.
-  if (is_resync) deferred_.dots.join(offer.seen.up_to(offer.reaped).without(offer.required));
   for (causal::Seen* dots : {&offer.seen, &offer.required, &offer.relayed}) *dots = dots->without(deferred_.dots);
   offer.required.join(deferred_.required);
   if (defers || is_resync) deferred_.required = offer.required;
+}
+
+std::uint64_t Position::resync_count() const {
+  return std::max(own_.max(resync_counter_), coming_.max(resync_counter_));
+}
+
+void Position::count_resync(causal::Offer& offer) {
+  const bool is_partial = !deferred().empty();
+  const bool was_partial = resync_count() % 2 == 1;
+  if (!is_partial && !was_partial) return;
+  const causal::Dot count{resync_counter_, resync_count() + (is_partial && was_partial ? 2 : 1)};
+  for (causal::Seen* dots : {&offer.seen, &coming_}) dots->join(count.actor, {count.n, {}});
+  // Makes a replica refuse the offer if it has a value that this comparison has missed too.
+  if (!is_partial) offer.reaped.advance(count);
 }
 
 void Position::forget_coming() {

@@ -22,8 +22,14 @@ struct FinishedPass {
 ///
 /// An offer's relayed dots are adopted only once every replica has answered. If that is overdue, they are *deferred*:
 /// they stay among the coming dots, but no offer names them, so that the link goes on without the silent replica.
+///
+/// That replica may hold a value with a deferred dot, which a resync cannot see. Such a resync is therefore *partial*,
+/// and is repeated once nothing is deferred. So that every later puller knows, the offers count in `seen`, under a
+/// made-up actor: a partial resync advances it to an odd number, and the next whole one to an even number.
 class Position {
  public:
+  explicit Position(ActorId resync_counter = {}) : resync_counter_(resync_counter) {}
+
   /// Takes the present `seen` of this node's replica.
   void set_own(causal::Seen own);
   const causal::Seen& own() const { return own_; }
@@ -77,8 +83,11 @@ class Position {
   bool has_fragmented_actor(const causal::Seen& dots) const;
   FinishedPass finish_pass();
   void leave_out_deferred(causal::Offer& offer, bool is_resync);
+  std::uint64_t resync_count() const;
+  void count_resync(causal::Offer& offer);
   void forget_coming();
 
+  ActorId resync_counter_;
   /// From the first read of a pass to its end, the union of these two only grows.
   causal::Seen own_;
   causal::Seen coming_;

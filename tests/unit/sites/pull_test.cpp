@@ -105,6 +105,32 @@ TEST_CASE("relayed dots that are overdue leave the offers, which then require th
   CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
 }
 
+TEST_CASE("any later puller repeats a resync that has deferred dots") {
+  constexpr ActorId counter{9};
+  const wire::PartitionPage page{
+      .seen = dots({1, 2}), .relayed = dots({1}), .reaped = dots({1, 2}).base(), .resync_held = dots({})};
+  Position first(counter);
+  first.set_own({});
+  CHECK(last_page(first, page, {}).offer.seen == dots({1, 2}));
+  first.doubt();
+  const causal::Offer partial = last_page(first, page, {}).offer;
+  CHECK(partial.seen.intersection(dots({1, 2})) == dots({2}));
+  CHECK_FALSE(first.next_read({}).resync);
+
+  Position later(counter);
+  later.set_own(partial.seen);
+  CHECK(later.next_read({}).resync);
+  causal::Offer whole = last_page(later, page, {}).offer;
+  CHECK_FALSE(later.next_read({}).resync);
+
+  whole.compared = true;
+  whole.required = partial.seen;
+  causal::Seen with_missed_value = partial.seen;
+  with_missed_value.join(dots({1}));
+  CHECK(causal::is_outdated(whole, with_missed_value));
+  CHECK_FALSE(causal::is_outdated(whole, partial.seen));
+}
+
 TEST_CASE("a sink reaches a target however far it is behind, and may skip one") {
   Targets targets;
   for (std::uint64_t n = 1; n <= 100; ++n) targets.add({dots({n}), {.time_ms = n}});
