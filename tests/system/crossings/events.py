@@ -42,7 +42,8 @@ def keys_and_items(fate):
 def expect_count(column, done, pattern, low, high=None):
     """Checks the number before `pattern` in a command's messages, plus any number that `pattern` captures."""
     with column.cell("reports"):
-        count, claim = Range(low, low if high is None else high), re.search(rf"(\d+) {pattern}", done.stderr)
+        summary = re.sub(r"(?m)^\d+ %.*", "", done.stderr)  # a slow command also reports its progress
+        count, claim = Range(low, low if high is None else high), re.search(rf"(\d+) {pattern}", summary)
         count.pin(claimed := sum(map(int, claim.groups("0"))) if claim else 0)
         expect(claimed, count, f"the count in {done.stderr!r}")
 
