@@ -4,7 +4,7 @@
     run.py BUILD SUITE...
 
 `meson test` would build everything first. tools/test installs, configures, and then calls this.
-If $TIME_LIMIT is set, the tests of the suite `long` go last, and none of them starts after so many seconds.
+If $TIME_LIMIT is set, the tests of the suite `long` go last, and none of them runs after so many seconds.
 """
 
 import asyncio
@@ -65,11 +65,17 @@ class Scheduler:
         if self.builder.failed:
             self.results.append(Result("the build", f"{len(self.waiting)} tests did not run", 0, []))
 
+    async def run_until_deadline(self, test: Test) -> Result:
+        seconds_left = self.deadline - time.monotonic()
+        if seconds_left <= 0:
+            return Result(test.name, "skipped", 0, ["the time limit has passed"])
+        try:
+            return await asyncio.wait_for(run_test(self.build, test), seconds_left)
+        except asyncio.TimeoutError:
+            return Result(test.name, "skipped", seconds_left, ["the time limit has stopped it"])
+
     async def run_and_report(self, test: Test) -> None:
-        if test.is_long and time.monotonic() >= self.deadline:
-            result = Result(test.name, "skipped", 0, ["the time limit has passed"])
-        else:
-            result = await run_test(self.build, test)
+        result = await (self.run_until_deadline(test) if test.is_long else run_test(self.build, test))
         self.results.append(result)
         self.running.remove(test)
         self.console.show_running([test.name for test in self.running])

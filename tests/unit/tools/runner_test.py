@@ -115,6 +115,14 @@ class Runner(unittest.TestCase):
                 self.assertIn("skipped: unprepared: the time limit has passed", output := self.run_suites("quick"))
             self.assertIn(counts, output)
 
+    def test_a_time_limit_stops_a_long_test_that_is_running(self):
+        self.configure(test("long", "echo $$ >pid; exec sleep 600", suite="'long'", timeout=20),
+                       test("required", "sleep 6"))
+        with unittest.mock.patch.dict("os.environ", TIME_LIMIT="5"):
+            self.assertIn("skipped: long: the time limit has stopped it", output := self.run_suites("quick"))
+        self.assertIn("1 passed, 0 failed, 1 skipped", output)
+        self.assertFalse(pathlib.Path("/proc", (self.build / "pid").read_text().strip(), "cwd").exists())
+
     def test_an_interruption_stops_the_tests_and_the_build(self):
         waits = "echo $$ >{0}.new; mv {0}.new {0}.pid; exec sleep 600"
         for stop in signal.SIGINT, signal.SIGTERM:
