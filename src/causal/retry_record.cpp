@@ -22,12 +22,15 @@ bool is_attempt_of(const Sibling& sibling, std::uint64_t request) {
   return !sibling.tombstone && sibling.request == request;
 }
 
+bool reports_drop(const Sibling& sibling) {
+  return sibling.request == 0 && (sibling.flags & dropped_attempt_flag) != 0;
+}
+
 /// Returns whether only attempts of the request are left. One of them has then replaced the write that replaced the
 /// other, and dropping it would lose both writes.
 bool has_only_attempts(const Object& object, std::uint64_t request) {
   return has_attempt(object, request) && std::ranges::all_of(object.siblings, [&](const Sibling& sibling) {
-           return is_retry_record(sibling) || (sibling.flags & dropped_attempt_flag) != 0 ||
-                  is_attempt_of(sibling, request);
+           return is_retry_record(sibling) || reports_drop(sibling) || is_attempt_of(sibling, request);
          });
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/request_name.hpp"
 #include "causal/partition_state.hpp"
+#include "causal/retry.hpp"
 #include "causal/visibility.hpp"
 
 namespace starling::causal {
@@ -36,6 +37,15 @@ TEST_CASE("both attempts of a write stay until one is replaced") {
   const Object both = join(with_value({}, {ActorId{1}, 1}, retried_id), after_retry());
   CHECK(live_dots(both).size() == 2);
   CHECK_FALSE(has_attempt(with_value(both, {ActorId{3}, 1}, 0, after_retry().context), retried_id));
+}
+
+TEST_CASE("a write with an id of the client's own replaces both attempts, whatever that id's hash") {
+  const Object both = join(with_value({}, {ActorId{1}, 1}, retried_id), after_retry());
+  for (std::uint64_t id = 1; id <= 32; ++id) {
+    Sibling write{.dot = {ActorId{3}, 1}, .tombstone = id % 2 == 0, .request = id};
+    bind_request(write, "a context");
+    CHECK_FALSE(has_attempt(put(both, after_retry().context, write), retried_id));
+  }
 }
 
 TEST_CASE("an attempt that has replaced everything else is not dropped") {
