@@ -126,6 +126,7 @@ std::optional<Progress> InformedWrite::check_attempt(const causal::Object& curre
   if (is_unchanged(current, write_, age_ms, *seen, read_.reaped_ms())) return std::nullopt;
   // One more replica may know the attempt, or remember long enough. `witnesses_needed_` stays as it was.
   if (replicas_up(write_, step.view, step.self) > read_.needed()) {
+    step.out.notice(port::NoticeKind::read_widened);
     read_ = Read(write_.key, {port::QuorumLevel::Kind::number, read_.needed() + 1}, write_id_, true);
     return Progress::next_stage;
   }

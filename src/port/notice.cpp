@@ -35,6 +35,7 @@ constexpr auto notice_names = std::to_array<std::pair<NoticeKind, std::string_vi
     {NoticeKind::read_hedged, "read_hedged"},
     {NoticeKind::read_mismatched, "read_mismatched"},
     {NoticeKind::read_repaired, "read_repaired"},
+    {NoticeKind::read_widened, "read_widened"},
     {NoticeKind::write_in_doubt, "write_in_doubt"},
     {NoticeKind::hint_kept, "hint_kept"},
     {NoticeKind::hint_refused, "hint_refused"},

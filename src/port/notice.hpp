@@ -41,6 +41,7 @@ enum class NoticeKind : std::uint8_t {
   read_hedged,
   read_mismatched,
   read_repaired,
+  read_widened,  ///< an attempt of a write must ask a further replica about the other attempts
   write_in_doubt,
   hint_kept,
   hint_refused,

@@ -174,13 +174,23 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
   return std::nullopt;
 }
 
+std::optional<Exemption> Availability::excuse_delay(const Needs& needs, const std::vector<Attempt>& attempts) const {
+  const Attempt& attempt = attempts.back();
+  if (needs.upgrade && conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;
+  const bool is_plain_retry = needs.write && !needs.chooses_replica && attempts.size() > 1;
+  if (is_plain_retry && conditions_.widened_read(attempt.began) &&
+      find_obstacle({.token = needs.token, .read = Op::Strength::all}, attempt))
+    return Exemption::unverifiable_attempt;
+  return std::nullopt;
+}
+
 void Availability::judge(const Needs& needs, const std::vector<Attempt>& attempts, std::size_t key, OpId id) {
   const Attempt& attempt = attempts.back();
   auto exemption = find_obstacle(needs, attempt);
   if (!exemption && attempt.outcome != Outcome::done) exemption = excuse_failure(needs, attempts);
   const Duration took = attempt.ended - attempt.began;
-  const bool has_waited = needs.upgrade && attempt.outcome == Outcome::done && took > Grace::answer + needs.wait;
-  if (!exemption && has_waited && conditions_.lacks_clocks(attempt.began)) exemption = Exemption::unknown_time;
+  if (!exemption && attempt.outcome == Outcome::done && took > Grace::answer + needs.wait)
+    exemption = excuse_delay(needs, attempts);
   if (exemption) return verdict_.coverage.excuse("availability", *exemption);
   verdict_.coverage.judge("availability");
   const std::uint32_t requests = needs.token ? 1 : conditions_.ring_of(attempt.host)->partitions();

@@ -56,6 +56,7 @@ class Availability {
   std::optional<Exemption> find_obstacle(const Needs& needs, const Attempt& attempt, PartitionId partition) const;
   /// Returns why the attempt may have failed as it did.
   std::optional<Exemption> excuse_failure(Needs needs, const std::vector<Attempt>& attempts) const;
+  std::optional<Exemption> excuse_delay(const Needs& needs, const std::vector<Attempt>& attempts) const;
 
   const Conditions& conditions_;
   Verdict& verdict_;

@@ -55,6 +55,7 @@ void Conditions::poll() {
 void Conditions::poll_machines() {
   const Instant now = world_.now();
   bool upgraded = true;
+  std::uint64_t widened_reads = 0;
   Epoch newest_move = newest_move_.state().value_or(Epoch{});
   for (HostIndex index = 0; index < world_.hosts(); ++index) {
     Host& host = world_.host(index);
@@ -74,6 +75,7 @@ void Conditions::poll_machines() {
     for (HostIndex other = 0; other < world_.hosts(); ++other)
       seen.informs[other].see(!must_report || !world_.network().links().clogged(index, other), now);
     upgraded &= !host.ready() || host.policy()->allows(ring::Feature::policy);
+    widened_reads += host.noticed(port::NoticeKind::read_widened);
     running_[host.id()];
     const ring::Ring* ring = ring_of(index);
     if (!ring || (!seen.rings.empty() && seen.rings.back().second.epoch() == ring->epoch())) continue;
@@ -83,6 +85,7 @@ void Conditions::poll_machines() {
   }
   newest_move_.see(newest_move, now);
   upgraded_.see(upgraded, now);
+  widened_reads_.see(widened_reads, now);
   for (auto& [node, running] : running_) {
     const auto host = host_of(node);
     running.see(host && world_.host(*host).up(), now);

@@ -72,6 +72,8 @@ class Conditions {
   bool upgraded(Instant since) const { return upgraded_.has_been(true, since); }
   /// Returns whether all partitions have kept their replicas since then.
   bool nothing_moved(Instant since) const { return newest_move_.has_been(*newest_move_.state(), since); }
+  /// Returns whether an attempt of a write has had to read more replicas than its quorum since then.
+  bool widened_read(Instant since) const { return !widened_reads_.has_been(*widened_reads_.state(), since); }
   /// Returns the host's ring, if it has one.
   const ring::Ring* ring_of(HostIndex host) const { return rings_.ring_of(host); }
   /// Returns the rings that the host may have gone by since then.
@@ -135,6 +137,7 @@ class Conditions {
   TimedState<bool> prompt_;
   TimedState<bool> upgraded_;
   TimedState<Epoch> newest_move_;
+  TimedState<std::uint64_t> widened_reads_;
   TimedState<bool> outvoted_;
   Clocks clocks_;
   bool probes_were_slow_{};  ///< a node may still go by such a probe

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/request_name.hpp"
 #include "sim/dump.hpp"
 
 using namespace starling;
@@ -47,7 +48,7 @@ struct Watched {
     attempt.host = asked;
     attempt.began = world.now() - took;
     attempt.ended = world.now();
-    op.attempts = {attempt};
+    op.attempts.push_back(attempt);
     availability.judge(op, 0);
     return accused() > 0;
   }
@@ -188,6 +189,27 @@ TEST_CASE_FIXTURE(Watched, "one slow disk, a wrong clock and lost datagrams excu
   world.network().weather().delay_min = 100ms;
   pass(30s);
   CHECK_FALSE(accuses(get, replicas[0]));
+}
+
+TEST_CASE_FIXTURE(Watched, "a retry may wait for a slow replica only if its quorum could not decide") {
+  Op retry = put;
+  retry.attempts = {{.outcome = Outcome::in_doubt}};
+  const auto accuses_of_delay = [&](const Op& op) { return accuses(op, replicas[0], {.outcome = Outcome::done}, 2s); };
+  const auto send_forgotten_retry = [&] {
+    port::PutRequest request{.key = *ring::Key::make("", History::key_name(0)), .value = "value"};
+    request.request_id = single_write | 1;
+    request.retry_age_ms = 1h / 1ms;
+    world.ask(replicas[0], request);
+    pass(100ms);
+  };
+  send_forgotten_retry();
+  CHECK(accuses_of_delay(retry));
+  world.host(replicas[2]).disk().speed().slow_per_mille = 1;
+  pass(5s);
+  CHECK(accuses_of_delay(retry));
+  send_forgotten_retry();
+  CHECK_FALSE(accuses_of_delay(retry));
+  CHECK(accuses_of_delay(put));
 }
 
 TEST_CASE_FIXTURE(Watched, "nodes that have moved find each other") {
