@@ -37,7 +37,7 @@ Feed::Feed(wire::ReplicaBoot boot, const std::set<PartitionId>& recovering, cons
     : recovering_(recovering),
       reaches_(reaches),
       runner_(boot.node, boot.nonce),
-      replica_(runner_, boot.nonce, recovering, writes_, progress_) {
+      replica_(runner_, recovering, writes_, progress_) {
   serve_sites<wire::SiteRead>(std::bind_front(&Feed::on_read, this));
   serve_sites<wire::SiteCheckpoint>(std::bind_front(&Feed::on_checkpoint, this));
 }

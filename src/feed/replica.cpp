@@ -69,9 +69,9 @@ Result<storage::MergeLinked::Partition> page_for_storage(wire::PartitionRows pag
 
 }  // namespace
 
-Replica::Replica(Runner& runner, std::uint64_t boot_nonce, const std::set<PartitionId>& recovering,
-                 const WriteSignal& writes, port::SiteProgress& progress)
-    : runner_(runner), nonce_(boot_nonce), recovering_(recovering), writes_(writes), progress_(progress) {
+Replica::Replica(Runner& runner, const std::set<PartitionId>& recovering, const WriteSignal& writes,
+                 port::SiteProgress& progress)
+    : runner_(runner), recovering_(recovering), writes_(writes), progress_(progress) {
   runner.serve<wire::ReplicaRead>(std::bind_front(&Replica::on_read, this));
   runner.serve<wire::ReplicaHeld>(std::bind_front(&Replica::on_held, this));
   runner.serve<wire::ReplicaSurvey>(std::bind_front(&Replica::on_survey, this));
@@ -98,7 +98,7 @@ Result<> Replica::check_complete(PartitionId partition, std::optional<Epoch> ver
 
 // The version tells if this node has handed the partition over and got it back.
 wire::ReplicaBoot Replica::boot_for(PartitionId partition) const {
-  return {runner_.self(), hash_words(nonce_, runner_.ring().version(partition).value)};
+  return {runner_.self(), hash_words(runner_.boot_nonce() + losses_, runner_.ring().version(partition).value)};
 }
 
 Result<storage::RemainingKeys> Replica::keys_to_read(const wire::PartitionRead& read) const {

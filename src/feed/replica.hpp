@@ -13,11 +13,11 @@ namespace starling::feed {
 /// Serves the requests of wire/feed_messages.hpp from this node's storage.
 class Replica {
  public:
-  Replica(Runner& runner, std::uint64_t boot_nonce, const std::set<PartitionId>& recovering, const WriteSignal& writes,
+  Replica(Runner& runner, const std::set<PartitionId>& recovering, const WriteSignal& writes,
           port::SiteProgress& progress);
 
   /// Ends the passes that are under way: their first pages have promised rows that may be gone.
-  void on_rows_lost() { ++nonce_; }
+  void on_rows_lost() { ++losses_; }
   /// Returns the replicas that may have the rows for which an offer waits here, and forgets them.
   std::set<NodeId> take_peers_ahead() { return std::exchange(peers_ahead_, {}); }
 
@@ -40,7 +40,7 @@ class Replica {
   void on_delivered(NodeId from, const wire::LinkDelivered& report, const Callback<wire::Acknowledged>& then);
 
   Runner& runner_;
-  std::uint64_t nonce_;
+  std::uint64_t losses_{};
   const std::set<PartitionId>& recovering_;
   const WriteSignal& writes_;
   port::SiteProgress& progress_;

@@ -22,6 +22,7 @@ class Runner {
   Runner(NodeId self, std::uint64_t boot_nonce);
 
   NodeId self() const { return self_; }
+  std::uint64_t boot_nonce() const { return boot_nonce_; }
   /// The results of these three are valid until the present callback returns.
   const port::View& view() const;
   const ring::Ring& ring() const { return view().ring; }

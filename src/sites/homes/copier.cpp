@@ -51,7 +51,6 @@ Progress Copier::copied(PartitionId partition) const {
   if (selection_.empty()) return exchanged_;
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return {};
-  // The saved time of an idle partition can be days old. Taken for the lag, it would suspend the link.
   const Progress& passed = found->second->last_pass.progress;
   return {std::min(exchanged_.time_ms, passed.time_ms), std::min(exchanged_.requested, passed.requested)};
 }
