@@ -215,6 +215,8 @@ enum class Bug : std::uint8_t {
   expired_before_delivered,
   resync_skipped,
   resync_deletes_unseen,
+  aliases_not_offered,
+  partial_resync_final,
   earlier_overwrite_wins,
   manifest_before_chunks,
   actors_kept_unvouched,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "causal/alias.hpp"
 
 namespace starling::causal {
 namespace {
@@ -20,7 +21,7 @@ void append_offer(Offer& first, const Offer& second) {
 
 bool is_outdated(const Offer& offer, const Seen& own) {
   return offer.compared && !own.covers(offer.seen, offer.reaped) &&
-         !offer.required.covers(own.intersection(offer.seen));
+         !offer.seen.intersection(with_aliases(own.without(offer.required))).empty();
 }
 
 void WaitingOffers::add(Offer offer) {

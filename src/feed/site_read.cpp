@@ -9,6 +9,7 @@
 #include <tuple>
 #include <utility>
 
+#include "causal/alias.hpp"
 #include "causal/site_actor.hpp"
 #include "feed/applier.hpp"
 #include "feed/survey.hpp"
@@ -26,6 +27,7 @@ constexpr Duration vain_round_pause = 100ms;
 causal::Seen without_third_sites(const causal::Seen& relayed, const ring::Sites& sites, ClusterId sink) {
   causal::Seen rest;
   for (const causal::Seen::Entry& entry : relayed.actors()) {
+    if (causal::is_alias(entry.first)) continue;
     const auto has_issued = [&](const ring::Link& link) { return causal::is_of_site(entry.first, link.cluster); };
     if (causal::is_of_site(entry.first, sink) || std::ranges::none_of(sites.links, has_issued))
       rest.join(entry.first, entry.second);

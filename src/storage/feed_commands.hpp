@@ -113,7 +113,7 @@ struct MergeLinkedAnswer {
 /// when answered.
 struct DeleteAbsent {
   RemainingKeys keys;
-  causal::Seen absent;  ///< the other site's `seen` without its `held`
+  causal::Seen absent;  ///< the other site's `seen` without its `held`; an alias counts as its dot
   std::uint64_t hlc{};  ///< of the tombstones
 };
 struct DeleteAbsentAnswer {

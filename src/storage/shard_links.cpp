@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "base/printable.hpp"
+#include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
@@ -153,13 +154,14 @@ Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
   const causal::Seen& seen = slot(partition).state.seen();
   std::vector<Put> puts;
   std::size_t bytes = 0;
+  const auto is_absent = [&](causal::Dot dot) {
+    return remove.absent.contains(dot) || remove.absent.contains({causal::alias_of(dot.actor), dot.n});
+  };
   RowPage page = plain_rows_of(remove.keys, absent_rows_max);
-  page.needs = [&](Token, const RowSummary& row) { return !row.single || remove.absent.contains(*row.only_dot()); };
+  page.needs = [&](Token, const RowSummary& row) { return !row.single || is_absent(*row.only_dot()); };
   auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
-    const auto is_absent = [&](const causal::Sibling& one) {
-      return !one.tombstone && remove.absent.contains(one.dot);
-    };
-    if (std::erase_if(object.siblings, is_absent) == 0) return RowPage::Verdict::passed_over;
+    const auto goes = [&](const causal::Sibling& one) { return !one.tombstone && is_absent(one.dot); };
+    if (std::erase_if(object.siblings, goes) == 0) return RowPage::Verdict::passed_over;
     bytes += row_bytes;
     if (bytes > absent_bytes_max && !puts.empty()) return RowPage::Verdict::no_room;
     puts.push_back({.partition = partition,

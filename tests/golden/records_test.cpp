@@ -1,6 +1,7 @@
 #include "atomic/register.hpp"
 #include "base/byte_stream.hpp"
 #include "base/request_name.hpp"
+#include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
 #include "causal/context_token.hpp"
@@ -140,6 +141,8 @@ golden::Lines all_records() {
       {"ring_with_policy", ring::encode(ring_with_policy())},
       {"touched_object", causal::encode(touched_object())},
       {"retried_object", causal::encode(retried_object())},
+      {"dropped_attempt", causal::encode(causal::put({}, {}, {{ours, 1}, true, causal::dropped_attempt_flag}))},
+      {"alias", causal::encode(causal::put({}, {}, {{causal::alias_of(ours), 1}}).context)},
       {"trees_with_deadlines", storage::encode(with_deadlines)},
       {"policy_with_bucket", ring::encode(policy_with_bucket())},
       {"cluster", topology::encode(cluster)},

@@ -150,7 +150,7 @@ std::vector<Bytes> values_after_relayed_delete(bool was_written_before_links) {
 
   scene.world(1).start_all();
   scene.run_for(30s);
-  ensure(scene.values(2, scene.named(0)).empty(), "the delete arrives when the replica has returned");
+  ensure(scene.values(2, scene.named(0)).empty(), "the value stays deleted when the replica has returned");
   return left;
 }
 
@@ -158,8 +158,8 @@ TEST_CASE("a reaped delete passes through a site that lacks a replica") {
   CHECK(values_after_relayed_delete(/*was_written_before_links=*/false).empty());
 }
 
-// A known fault: such a dot does not name its site, so site 1 defers it as perhaps its own, and cannot pass it on.
-TEST_CASE("so does the delete of a value that is older than the links" * doctest::should_fail()) {
+// Such a dot does not name its site, so site 1 defers it as perhaps its own.
+TEST_CASE("so does the delete of a value that is older than the links") {
   CHECK(values_after_relayed_delete(/*was_written_before_links=*/true).empty());
 }
 

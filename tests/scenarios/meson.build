@@ -128,6 +128,10 @@ endforeach
 test('two replicas drop the values that a resync has missed', kvsim, args: ['--sites', '--seed', '1799200000855'],
   suite: ['scenarios', 'deep'], timeout: 300)
 
+# Each site of a cycle has lost a node, and a value from before the links has expired at one of them.
+test('a reaped delete goes round a cycle', kvsim, args: ['--sites', '--seed', '1799200002319'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # An unnoticed rollback splits one site's ring, in which a removed user then lives on.
 test('a linked site with two rings spoils no other', kvsim, args: ['--sites', '--seed', '1328'],
   suite: ['scenarios', 'deep'], timeout: 300)

@@ -6,6 +6,7 @@
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
+#include "causal/alias.hpp"
 
 namespace starling::sites {
 namespace {
@@ -62,7 +63,7 @@ wire::PartitionRead Position::next_read(PartitionId partition) {
       defers_next_pass_ = !relayed_.empty();
       forget_coming();
     }
-    wants_resync_ |= resync_count() % 2 == 1 && deferred().empty();
+    wants_resync_ |= resync_count() % 2 == 1 && deferred().empty() && !planted(Bug::partial_resync_final);
     return {.partition = partition, .since = since(), .resync = wants_resync_};
   }
   // Otherwise a long pass would bring back the writes that this site has sent meanwhile.
@@ -113,14 +114,17 @@ FinishedPass Position::finish_pass() {
   causal::Offer& offer = pass.offer;
   offer.required.join(pass.row_dots);
   std::optional<causal::Seen> absent;
-  if (pass.held) absent = offer.seen.without(*pass.held).without(offer.required);
+  if (pass.held) {
+    pass.held->join(offer.required);
+    absent = offer.seen.without(causal::with_aliases(*pass.held));
+  }
   // These two sets cover the `since` of each read. A later page can also skip a row for a dot outside the offer, and
   // that write may have replaced an offered one.
   const bool is_one_page = pass.after.empty();
   for (const causal::Seen* skipped : {&own_, &coming_})
     offer.required.join(is_one_page ? offer.seen.intersection(*skipped) : *skipped);
 
-  const causal::Seen withheld = offer.seen.intersection(pass.withheld).without(offer.required);
+  const causal::Seen withheld = offer.seen.intersection(causal::with_aliases(pass.withheld)).without(offer.required);
   const bool withholds = !withheld.empty() && !planted(Bug::lost_row_offered);
   if (withholds) {
     for (causal::Seen* dots : {&offer.seen, &offer.relayed}) *dots = dots->without(withheld);
@@ -139,9 +143,17 @@ void Position::leave_out_deferred(causal::Offer& offer, bool is_resync) {
   const bool defers = std::exchange(defers_next_pass_, false);
   if (defers) deferred_.dots.join(offer.relayed.without(offer.required));
   if (deferred_.dots.empty()) return;
+  if (is_resync && !planted(Bug::aliases_not_offered)) offer_aliases(offer);
   for (causal::Seen* dots : {&offer.seen, &offer.required, &offer.relayed}) *dots = dots->without(deferred_.dots);
   offer.required.join(deferred_.required);
   if (defers || is_resync) deferred_.required = offer.required;
+}
+
+void Position::offer_aliases(causal::Offer& offer) {
+  // The dots in between get aliases too, or `seen` would keep their gaps for ever.
+  const causal::Seen aliases = causal::aliases_of(offer.seen.up_to(deferred().without(own_).maxima()));
+  for (causal::Seen* dots : {&offer.seen, &coming_}) dots->join(aliases);
+  offer.reaped.join(aliases.maxima());  // makes further sites resync
 }
 
 std::uint64_t Position::resync_count() const {

@@ -26,9 +26,10 @@ struct FinishedPass {
 /// That replica may hold a value with a deferred dot, which a resync cannot see. Such a resync is therefore *partial*,
 /// and is repeated once nothing is deferred. So that every later puller knows, the offers count in `seen`, under a
 /// made-up actor: a partial resync advances it to an odd number, and the next whole one to an even number.
+/// A partial resync also offers the aliases of the deferred dots (causal/alias.hpp), for the sites that pull from here.
 class Position {
  public:
-  explicit Position(ActorId resync_counter = {}) : resync_counter_(resync_counter) {}
+  explicit Position(ActorId resync_counter) : resync_counter_(resync_counter) {}
 
   /// Takes the present `seen` of this node's replica.
   void set_own(causal::Seen own);
@@ -83,6 +84,7 @@ class Position {
   bool has_fragmented_actor(const causal::Seen& dots) const;
   FinishedPass finish_pass();
   void leave_out_deferred(causal::Offer& offer, bool is_resync);
+  void offer_aliases(causal::Offer& offer);
   std::uint64_t resync_count() const;
   void count_resync(causal::Offer& offer);
   void forget_coming();

@@ -12,12 +12,9 @@ namespace starling::sim {
 
 namespace {
 
-/// Two sites, 160 ms apart, that pull from each other.
-struct LinkedPair : SitesScene {
-  LinkedPair() {
-    wan().round_trip = 160ms;
-    link_all();
-  }
+/// Sites that are 160 ms apart.
+struct DistantSites : SitesScene {
+  explicit DistantSites(std::size_t count) : SitesScene(count) { wan().round_trip = 160ms; }
 
   /// Runs anti-entropy until the tombstones are reaped, unless they wait for something.
   void collect_garbage() {
@@ -33,6 +30,11 @@ struct LinkedPair : SitesScene {
     get(at, key);
     run(at, {.kind = Op::Kind::remove, .key = key}, /*blind=*/false);
   }
+};
+
+/// Two sites that pull from each other.
+struct LinkedPair : DistantSites {
+  LinkedPair() : DistantSites(2) { link_all(); }
 
   /// Suspends both links while `work` runs and its tombstones are reaped.
   void while_suspended(const std::function<void()>& work) {
@@ -186,6 +188,8 @@ std::vector<Violation> writes_during_suspension() {
   return scene.judge();
 }
 
+std::vector<Violation> delete_past_silent_replica() { return reads_after_silent_replica(30s); }
+
 std::vector<Violation> overwrites_during_cut() {
   LinkedPair scene;
   scene.isolate(0);
@@ -319,6 +323,8 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::expired_before_delivered, "expiry", "a session is extended during a cut", touch_during_cut},
     {Bug::resync_skipped, "crossing", "tombstones are reaped during a suspension", writes_during_suspension},
     {Bug::resync_deletes_unseen, "reads", "the sink writes during a suspension", writes_during_suspension},
+    {Bug::aliases_not_offered, "crossing", "a value's only replica is down", delete_past_silent_replica},
+    {Bug::partial_resync_final, "crossing", "a deleted value's only replica returns", delete_past_silent_replica},
     {Bug::earlier_overwrite_wins, "later wins", "both sites overwrite a key during a cut", overwrites_during_cut},
     {Bug::manifest_before_chunks, "whole values", "both sites upload and download", uploads_at_both_sites},
     {Bug::actors_kept_unvouched, "no dot twice", "a site writes after its rollback", writes_after_site_rollback},
@@ -332,6 +338,36 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
 });
 
 }  // namespace
+
+std::vector<Violation> reads_after_silent_replica(Duration pause) {
+  DistantSites scene(3);
+  for (const SiteIndex sink : {0, 2}) scene.demand(scene.link({1, sink}));
+  scene.wait_all();
+  World& middle = scene.world(1);
+  for (const HostIndex host : {1, 2}) middle.host(host).kill();
+  // Some of these dots reach site 0 only by an offer, so it relays all dots of their actor.
+  const Op overwrite{
+      .kind = Op::Kind::put, .client = Clients::no_habits, .key = 1, .strength = Op::Strength::one, .replace = true};
+  for (int write = 0; write < 4; ++write) {
+    scene.site[1].clients.submit(overwrite, 0, /*blind=*/true);
+    scene.run_for(10ms);
+  }
+  scene.run_for(15s);
+  for (const SiteIndex sink : {0, 2}) ensure(scene.get(sink, 1).values.size() == 1, "the value has crossed");
+  middle.host(0).kill();
+  for (const HostIndex host : {1, 2}) middle.host(host).start();
+  scene.read_and_remove(0, 1);
+  scene.collect_garbage();
+  scene.demand(scene.link({0, 1}));
+  for (const Route route : {Route{0, 1}, Route{1, 2}}) scene.demand(scene.wait(route));
+  scene.run_for(1ms);
+  scene.get(2, 1);
+
+  middle.start_all();
+  scene.run_for(pause);
+  for (SiteIndex site = 0; site < scene.sites(); ++site) scene.get(site, 1);
+  return scene.violations();
+}
 
 std::span<const PlantedHistory> site_histories() { return of_sites; }
 

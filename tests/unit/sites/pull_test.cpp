@@ -4,12 +4,15 @@
 
 #include "base/random.hpp"
 #include "causal/abbreviation.hpp"
+#include "causal/alias.hpp"
 #include "feed/request_delta.hpp"
 #include "sites/pull/partition.hpp"
 #include "sites/pull/window.hpp"
 
 namespace starling::sites {
 namespace {
+
+constexpr ActorId counter{9};
 
 causal::Seen dots(std::initializer_list<std::uint64_t> counters) {
   causal::Seen seen;
@@ -29,7 +32,7 @@ FinishedPass last_page(Position& position, const wire::PartitionPage& page, cons
 }
 
 TEST_CASE("an offer requires every dot that its pass has brought or skipped") {
-  Position position;
+  Position position(counter);
   position.set_own(dots({1}));
   CHECK(last_page(position, {.seen = dots({1, 2, 3, 4}), .assumed = dots({4})}, dots({3})).offer.required ==
         dots({1, 3, 4}));
@@ -43,7 +46,7 @@ TEST_CASE("an offer requires every dot that its pass has brought or skipped") {
 }
 
 TEST_CASE("a pass of several pages") {
-  Position position;
+  Position position(counter);
   position.set_own(dots({9}));
   const wire::ReplicaBoot replica{NodeId{1}, 1};
   CHECK_FALSE(position.on_page({.replica = replica, .seen = dots({1, 2, 3}), .complete_to = "k"}, dots({1})).value());
@@ -65,7 +68,7 @@ TEST_CASE("a pass of several pages") {
 
 TEST_CASE("gaps are listed only until the source can resolve their abbreviation") {
   const causal::Seen of_source = every_nth(4);
-  Position position;
+  Position position(counter);
   position.set_own(every_nth(2));
   CHECK(position.next_read({}).since.covers(every_nth(2)));
   last_page(position, {.seen = of_source}, {});
@@ -76,7 +79,7 @@ TEST_CASE("gaps are listed only until the source can resolve their abbreviation"
 }
 
 TEST_CASE("dots that do not arrive are asked for again, but not while their work goes on") {
-  Partition partition({}, {});
+  Partition partition({}, {}, counter);
   partition.on_surveyed({}, {});
   last_page(partition.position, {.seen = dots({1})}, dots({1}));
   const std::uint64_t copy = partition.jobs.begin();
@@ -90,7 +93,7 @@ TEST_CASE("dots that do not arrive are asked for again, but not while their work
 }
 
 TEST_CASE("relayed dots that are overdue leave the offers, which then require the rows of their pass") {
-  Position position;
+  Position position(counter);
   position.set_own({});
   const wire::PartitionPage page{.seen = dots({1, 2, 3}), .relayed = dots({1, 3})};
   CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
@@ -106,7 +109,6 @@ TEST_CASE("relayed dots that are overdue leave the offers, which then require th
 }
 
 TEST_CASE("any later puller repeats a resync that has deferred dots") {
-  constexpr ActorId counter{9};
   const wire::PartitionPage page{
       .seen = dots({1, 2}), .relayed = dots({1}), .reaped = dots({1, 2}).base(), .resync_held = dots({})};
   Position first(counter);
@@ -129,6 +131,34 @@ TEST_CASE("any later puller repeats a resync that has deferred dots") {
   with_missed_value.join(dots({1}));
   CHECK(causal::is_outdated(whole, with_missed_value));
   CHECK_FALSE(causal::is_outdated(whole, partial.seen));
+}
+
+TEST_CASE("a further site learns from the aliases which deferred dots are deleted") {
+  const wire::PartitionPage page{.seen = dots({1, 2, 3}), .relayed = dots({1, 2, 3}), .resync_held = dots({2})};
+  Position middle(counter);
+  middle.set_own({});
+  last_page(middle, page, dots({2}));
+  middle.doubt();
+  const causal::Offer partial = last_page(middle, page, dots({2})).offer;
+  REQUIRE(partial.seen.intersection(page.seen) == dots({2}));
+  CHECK_FALSE(page.seen.covers(partial.seen, partial.reaped));
+
+  Position further(ActorId{10});
+  further.set_own(dots({1}));
+  const causal::Seen aliases = causal::aliases_of(page.seen);
+  wire::PartitionPage relayed{.seen = partial.seen, .reaped = partial.reaped, .resync_held = dots({2})};
+  SUBCASE("and a replica with a value that the comparison has missed refuses them") {
+    FinishedPass pass = last_page(further, relayed, dots({2}));
+    CHECK(pass.absent.value().intersection(aliases) == causal::aliases_of(dots({1, 3})));
+    pass.offer.compared = true;
+    pass.offer.required = dots({1, 2});
+    CHECK_FALSE(causal::is_outdated(pass.offer, dots({1, 2})));
+    CHECK(causal::is_outdated(pass.offer, dots({1, 2, 3})));
+  }
+  SUBCASE("but does not adopt the alias of a lost row") {
+    relayed.withheld = dots({2});
+    CHECK(last_page(further, relayed, {}).offer.seen.intersection(aliases) == causal::aliases_of(dots({1, 3})));
+  }
 }
 
 TEST_CASE("a sink reaches a target however far it is behind, and may skip one") {
