@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "sim/faults/faults.hpp"
@@ -198,6 +199,10 @@ void ClusterRun::reunite() {
     world_.start_all();
   files_.drain();
   atomics_.drain();
+  // The link commands need a majority of the members, and only a node that serves can tell that it is lost.
+  const auto serves = [this](HostIndex host) { return world_.host(host).ready(); };
+  const auto any_serves = [&] { return std::ranges::any_of(std::views::iota(HostIndex{0}, world_.hosts()), serves); };
+  if (config_.sites && !setting_.ring_changes) world_.run_until(any_serves, config_.recovery);
   if (!recovery_.reunite()) report(recovery_.violations(), result_.violations);
 }
 
