@@ -359,8 +359,10 @@ std::vector<Violation> reads_after_silent_replica(Duration pause) {
   scene.read_and_remove(0, 1);
   scene.collect_garbage();
   scene.demand(scene.link({0, 1}));
-  for (const Route route : {Route{0, 1}, Route{1, 2}}) scene.demand(scene.wait(route));
-  scene.run_for(1ms);
+  for (const Route route : {Route{0, 1}, Route{1, 2}}) {
+    scene.demand(scene.wait(route));
+    scene.run_for(1ms);  // the checker takes events of one instant for concurrent
+  }
   scene.get(2, 1);
 
   middle.start_all();
