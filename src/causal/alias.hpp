@@ -20,6 +20,10 @@ inline Seen aliases_of(const Seen& dots) {
   return aliases;
 }
 
+inline bool has_dot_or_alias(const Seen& dots, Dot dot) {
+  return dots.contains(dot) || dots.contains({alias_of(dot.actor), dot.n});
+}
+
 /// Returns the dots together with their aliases.
 inline Seen with_aliases(Seen dots) {
   dots.join(aliases_of(dots));

@@ -19,9 +19,12 @@ void append_offer(Offer& first, const Offer& second) {
 
 }  // namespace
 
+Seen uncompared_dots(const Offer& offer, const Seen& own) {
+  return offer.seen.intersection(with_aliases(own.without(offer.required)));
+}
+
 bool is_outdated(const Offer& offer, const Seen& own) {
-  return offer.compared && !own.covers(offer.seen, offer.reaped) &&
-         !offer.seen.intersection(with_aliases(own.without(offer.required))).empty();
+  return offer.compared && !own.covers(offer.seen, offer.reaped) && !uncompared_dots(offer, own).empty();
 }
 
 void WaitingOffers::add(Offer offer) {

@@ -21,6 +21,8 @@ struct Offer {
   Seen relayed{};
 };
 
+/// Returns the offered dots, or their aliases, that a replica has and the offer does not require.
+Seen uncompared_dots(const Offer& offer, const Seen& own);
 /// Returns whether a replica has received writes that the offer's comparison has missed. The source may have deleted
 /// them without a trace, so the replica must not adopt the offer.
 bool is_outdated(const Offer& offer, const Seen& own);

@@ -108,6 +108,9 @@ class Shard {
     RecentChanges recent{};
     std::uint64_t missed_deletes{};  ///< how often it has adopted dots of items whose tombstones may be reaped
     causal::WaitingOffers offers{};
+    /// The dots for which it has refused an offer. If the other replicas adopt that, no tombstone comes for such a
+    /// value, so this replica adds one for its watches and feed readers.
+    causal::Seen uncompared{};
     causal::Dot last_drop{};  ///< of the last tombstone that mark_drop() has added in this process
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }

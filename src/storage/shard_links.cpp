@@ -90,16 +90,13 @@ Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page
 MergeLinkedAnswer::Partition Shard::take_offer(const MergeLinked::Partition& page) {
   Slot& slot = this->slot(page.partition);
   const std::optional<causal::Offer>& offer = page.offer;
+  if (offer) reaped_.raise(page.partition, {.for_sites = offer->reaped});
   if (offer && causal::is_outdated(*offer, slot.state.seen())) {
-    // If the other replicas adopt the offer, a value will leave this one without a tombstone.
-    reaped_.raise(page.partition, {.items = offer->reaped, .plain = offer->reaped});
+    slot.uncompared.join(causal::uncompared_dots(*offer, slot.state.seen()));
     return {Error{ErrorCode::not_ready, "a replica has received writes that the comparison with the other site missed"},
             true};
   }
-  if (offer) {
-    reaped_.raise(page.partition, {.for_sites = offer->reaped});
-    slot.offers.add(*offer);
-  }
+  if (offer) slot.offers.add(*offer);
   if (!page.unclaimed.empty()) {
     note_lost_writes(page.partition, page.unclaimed);
     slot.offers.waive(page.unclaimed);
@@ -154,9 +151,7 @@ Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
   const causal::Seen& seen = slot(partition).state.seen();
   std::vector<Put> puts;
   std::size_t bytes = 0;
-  const auto is_absent = [&](causal::Dot dot) {
-    return remove.absent.contains(dot) || remove.absent.contains({causal::alias_of(dot.actor), dot.n});
-  };
+  const auto is_absent = [&](causal::Dot dot) { return causal::has_dot_or_alias(remove.absent, dot); };
   RowPage page = plain_rows_of(remove.keys, absent_rows_max);
   page.needs = [&](Token, const RowSummary& row) { return !row.single || is_absent(*row.only_dot()); };
   auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {

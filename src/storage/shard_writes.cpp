@@ -6,6 +6,7 @@
 #include "base/planted.hpp"
 #include "base/ensure.hpp"
 #include "base/request_name.hpp"
+#include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/retry.hpp"
 #include "causal/retry_record.hpp"
@@ -330,7 +331,10 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
     reaped_.raise(partition,
                   deletes_at_risk(key.kind, stored, object, reaped_.of(partition), incoming != Incoming::of_many));
   const bool crosses = site_ && ring::holds_plain_values(key.kind);
-  const auto strays = crosses ? stray_attempts(stored, object, state.seen()) : std::vector<causal::Dot>();
+  auto strays = crosses ? stray_attempts(stored, object, state.seen()) : std::vector<causal::Dot>();
+  if (crosses && !slot.uncompared.empty())
+    for (const causal::Dot dot : causal::live_dots(stored))
+      if (causal::has_dot_or_alias(slot.uncompared, dot)) strays.push_back(dot);
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);

@@ -226,6 +226,26 @@ FOR_EACH_DISK("a value that arrives behind the comparison voids the offer") {
   CHECK_FALSE(sink.get("a").live());
 }
 
+FOR_EACH_DISK("a replica that refuses an offer ends no feed, and reports the delete if the others adopt it") {
+  auto [source, sink, other] = LinkedShards();
+  join_site(other, ClusterId{2});
+  deliver(other, "a", replace_value(source, "a", "1"));
+  const causal::Seen position = survey(other).seen;
+  remove_and_reap(source, "a");
+  LinkPass pass;
+  pass.read(source);
+  pass.compare(sink);
+  REQUIRE(merge_linked(other, pass.last_page()).error);
+  REQUIRE_FALSE(merge_linked(sink, pass.last_page()).error);
+  pull_within_site(other, sink);
+  deliver(other, "a", {.object = causal::encode(sink.get("a"))});
+  REQUIRE_FALSE(other.get("a").live());
+
+  const storage::ChangedKeys found = changed_keys(other, position);
+  CHECK_FALSE(found.lacks_deletes);
+  CHECK(found.keys == std::vector{named("a")});
+}
+
 FOR_EACH_DISK("a tombstone that a merge drops counts as reaped, and one that a put replaces does not") {
   auto [source, sink, other] = LinkedShards();
   deliver(other, "a", replace_value(source, "a", "1"));
