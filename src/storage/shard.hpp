@@ -217,7 +217,7 @@ class Shard {
   void note_lost_writes(PartitionId partition, const causal::Seen& unclaimed);
   /// Adds a tombstone to a row from which a merge has dropped an attempt of a write, so that the links carry the row.
   void mark_drop(PartitionId partition, causal::Object& filled);
-  /// Sets `site_` from an encoded ring.
+  /// Sets `site_` and `other_sites_` from an encoded ring.
   void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.
   void adopt_pulled(const MergePage& page);
@@ -294,6 +294,7 @@ class Shard {
   DigestCache digests_;
   ItemChanges item_changes_;
   ChangeCache changes_;
+  std::vector<ClusterId> other_sites_;
   ClusterId site_;    ///< this cluster, if the saved ring links it with another
   ClusterId origin_;  ///< of the rows that a link is merging
   ReplacedWrites replaced_;

@@ -49,6 +49,11 @@ causal::Seen dots_of_site(const causal::Seen& dots, ClusterId site) {
 void Shard::learn_site(BytesView ring) {
   const auto decoded = ring::decode_ring(ring);
   site_ = decoded && decoded->policy().sites.has_other_site() ? decoded->cluster() : ClusterId();
+  other_sites_.clear();
+  if (!site_) return;
+  for (const ring::Link& link : decoded->policy().sites.links) other_sites_.push_back(link.cluster);
+  for (const ring::Consumer& consumer : decoded->policy().sites.consumers)
+    if (consumer.is_site()) other_sites_.push_back(consumer.cluster);
 }
 
 Shard::Outcome<Answer> Shard::execute(const MergeLinked& linked) {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "causal/retry_record.hpp"
+#include "causal/site_actor.hpp"
 #include "storage/shard.hpp"
 
 /// The commands of a shard that look something up.
@@ -38,7 +39,10 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
       .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms()),
       .found_nothing = replaced_.spilled().has_found_nothing(key, write_id)};
   // A link brings only the last of a key's writes. The others were made at another site, and are no attempts of ours.
-  std::erase_if(memory.unreceived, [&](const auto& one) { return reaped_.of(partition).is_imported(one.actor); });
+  std::erase_if(memory.unreceived, [&](const UnreceivedActor& one) {
+    const auto has_issued = [&](ClusterId site) { return causal::is_of_site(one.actor, site); };
+    return reaped_.of(partition).is_imported(one.actor) || std::ranges::any_of(other_sites_, has_issued);
+  });
   for (const UnreceivedActor& one : memory.unreceived) memory.received_ms = std::min(memory.received_ms, one.age_ms);
   return memory;
 }

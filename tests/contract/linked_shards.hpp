@@ -10,13 +10,15 @@
 /// Plays a link between the shards of one partition.
 namespace starling::test {
 
+inline constexpr ClusterId consumer_site{99};
+
 using LinkedStore = Store<Disk>;
 
 /// Saves a ring that makes the shard one of a linked cluster.
 inline void join_site(LinkedStore& store, ClusterId site) {
   ring::Policy policy;
   policy.upgrade = ring::Upgrade::to_0_6;
-  policy.sites.consumers.push_back({"other", ClusterId{99}});
+  policy.sites.consumers.push_back({"other", consumer_site});
   const auto unlinked = ring::Ring::make(site, {1}, 1, {{.id = {1}}}, ring::Assignment(1, {NodeId{1}})).value();
   ask<storage::Done>(store, storage::SaveRecord{storage::ring_record, encode(ring::with_policy(unlinked, policy))});
 }

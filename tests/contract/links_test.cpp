@@ -192,6 +192,20 @@ FOR_EACH_DISK("a retry need not mind the writes that another site has made and r
   CHECK(ask<storage::GetAnswer>(sink, storage::Get{here, named("a"), 1}).write.unreceived.empty());
 }
 
+FOR_EACH_DISK("nor need it wait for the first offer that has their actor") {
+  auto [source, sink, other] = LinkedShards();
+  join_site(source, consumer_site);
+  join_site(sink, ClusterId{2});
+  join_site(other, ClusterId{2});
+  const auto unreceived_after_writes_at = [&to = sink](LinkedStore& writer) {
+    replace_value(writer, "a", "1");
+    deliver(to, "a", replace_value(writer, "a", "2"));
+    return ask<storage::GetAnswer>(to, storage::Get{here, named("a"), 1}).write.unreceived.size();
+  };
+  CHECK(unreceived_after_writes_at(source) == 0);
+  CHECK(unreceived_after_writes_at(other) == 1);
+}
+
 FOR_EACH_DISK("a reaped delete crosses by a resync, which spares the values that the source has not seen") {
   auto [source, sink, other] = LinkedShards();
   for (const char* name : {"deleted", "kept"}) replace_value(source, name, "old");
