@@ -1,5 +1,6 @@
 """The commands of `kvcli link` and `kvcli feed`, as an operator uses them."""
 
+import itertools
 import json
 import re
 import shlex
@@ -28,6 +29,13 @@ class LinkCommands(sites_harness.SitesTest):
         self.assertIn("resume", east.kvcli("link", "wait", code=1).stderr)
         west.put("key", "later")
         self.assertIn("link from west is paused", east.kvcli("link", "verify", code=1).stdout)
+
+        def names_missing_copy():  # a request that was under way may still bring the first
+            west.kvcli("atomic", "add", next(new_names))
+            return "direct link from their home" in east.kvcli("link", "verify", code=1).stdout
+
+        new_names = map(str, itertools.count())
+        self.wait_until(names_missing_copy)
         east.kvcli("link", "resume", "west")
         with west.relay.cut():
             self.assertIn("from west", east.kvcli("link", "wait", "--for", "0s", code=6).stderr)

@@ -120,7 +120,8 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
   if (format == Format::json) print_as<documents::Restore>(counts);
   if (!keys && (observer.cancelled() || keys.error().kind != backup::Failure::Kind::local ||
                 options.mode == RestoreMode::exact)) {
-    if (metadata.users > 0) observer.note(backup::count_users(metadata.users) + " not restored: they come last");
+    if (metadata.users > 0)
+      observer.note(backup::count_users(metadata.users) + " not restored, because the keys are incomplete");
     return std::unexpected(keys.error());
   }
   if (!keys)

@@ -60,7 +60,10 @@ void print_differences(api::Client& client, const api::LinkComparison& total, bo
   print_line(repairs
                  ? "Their partitions are resyncing: run 'kvcli link wait', and verify again."
                  : "Writes made here reach that site only if it has a link too. Otherwise, --repair starts a resync.");
-  if (std::ranges::count(total.differences, std::string_view("only_there"), &api::LinkDifference::kind) > 0)
+  if (std::ranges::any_of(total.differences, &api::LinkDifference::atomic))
+    print_line("A site copies atomic keys only over a direct link from their home: see 'kvcli link list'.");
+  const auto is_missing_here = [](const api::LinkDifference& one) { return !one.atomic && one.kind == "only_there"; };
+  if (std::ranges::any_of(total.differences, is_missing_here))
     print_line(fmt::format("No resync brings back a key that was deleted or has expired here: write it again at {}.",
                            total.name));
 }
