@@ -300,6 +300,21 @@ TEST_CASE("retries: an attempt that only one replica has shown is not repeated")
   scene.check_everywhere({});
 }
 
+TEST_CASE("retries: a retry waits for a slow replica that alone knows its first attempt") {
+  RetryScene scene;
+  scene.begin(Retried::put);
+  scene.strand(0);
+  scene.start(0);
+  scene.write(1, {.tombstone = true, .context = scene.read(0, one_replica).context});
+  const Instant stalled_until = scene.world.now() + 4s;
+  scene.world.host(0).disk().stall(4s);
+  scene.world.heal();
+  scene.world.run_for(2700ms);
+  CHECK(scene.retry(1) == RetryScene::done);
+  CHECK(scene.world.now() >= stalled_until);
+  scene.check_everywhere({});
+}
+
 TEST_CASE("retries: a late attempt at w=one leaves an isolated replica's newer value") {
   for (const Retried kind : {Retried::overwrite, Retried::remove}) {
     RetryScene scene;
