@@ -216,7 +216,7 @@ enum class Bug : std::uint8_t {
   resync_skipped,
   resync_deletes_unseen,
   aliases_not_offered,
-  partial_resync_final,
+  aliases_ignored,
   earlier_overwrite_wins,
   manifest_before_chunks,
   actors_kept_unvouched,

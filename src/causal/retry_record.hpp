@@ -23,7 +23,7 @@ inline constexpr std::uint32_t retry_record_flag = 1U << 3;
 inline constexpr std::uint32_t write_replaced_flag = 1U << 28;
 /// Sibling flag of a retry record: its write is a touch that found no value. A record has no other use for this bit.
 inline constexpr std::uint32_t found_nothing_flag = 1U << 4;
-/// Sibling flag: the tombstone only tells other sites that an attempt was dropped, and has replaced no write.
+/// Sibling flag: the tombstone only tells other sites that a value was dropped, and has replaced no write.
 /// It has no request id. A sibling that has one may use this bit for the id's hash (retry.hpp).
 inline constexpr std::uint32_t dropped_attempt_flag = 1U << 5;
 /// A key with this many records refuses further retries as in doubt.

@@ -4,6 +4,7 @@
 
 #include "base/hash.hpp"
 #include "base/ids.hpp"
+#include "causal/seen.hpp"
 
 /// A linked site must recognise its own dots when they come back, even if it has lost all trace of their actor. Its
 /// actors therefore consist of 40 random bits, and 24 bits of a hash of those and the cluster's id.
@@ -18,5 +19,12 @@ inline ActorId actor_of_site(ClusterId site, std::uint64_t random) {
 
 /// Returns whether the site has drawn the actor while it was linked. A zero `site` has no actors.
 inline bool is_of_site(ActorId actor, ClusterId site) { return site && actor == actor_of_site(site, actor.value); }
+
+inline Seen dots_of_site(const Seen& dots, ClusterId site) {
+  Seen own;
+  for (const auto& [actor, counters] : dots.actors())
+    if (is_of_site(actor, site)) own.join(actor, counters);
+  return own;
+}
 
 }  // namespace starling::causal

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 #include "wire/object_bytes.hpp"
@@ -41,6 +42,9 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
     std::vector<causal::Dot> dots;
   };
   std::vector<Held> held;
+  if (ring::holds_plain_values(key.kind))
+    for (FullAnswer& answer : answers)
+      for (const FullAnswer& other : answers) causal::cover_aliased(answer.object, other.object);
   auto survivor = surviving_state(answers);
   causal::Object joined;
   for (auto& [place, object, verified] : answers) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/planted.hpp"
+#include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 #include "coordinator/peer_object.hpp"
@@ -34,14 +35,20 @@ bool are_in_place(const format::ItemPage& items, const ring::Key& complete_to, c
 }
 
 /// Drops the siblings that another replica has seen, and whose tombstone it has reaped. A replica that was rolled back
-/// can still have them.
-void drop_reaped(storage::ScanAnswer& page, const storage::ScanAnswer& other, RowOrder before) {
+/// can still have them, and so can one that has missed a resync.
+void drop_reaped(storage::ScanAnswer& page, storage::ScanAnswer& other, RowOrder before) {
   auto theirs = other.rows.begin();
   for (auto& [key, object] : page.rows) {
     while (theirs != other.rows.end() && before(theirs->key, key)) ++theirs;
-    if (theirs != other.rows.end() && theirs->key == key) continue;
-    if (!page.verified || causal::check_for_lost_row(object, other.absent) != causal::JoinCheck::row_lost)
-      object = causal::join(std::move(object), other.absent);
+    const bool is_plain = ring::holds_plain_values(key.kind);
+    if (theirs != other.rows.end() && theirs->key == key) {
+      if (is_plain) causal::cover_aliased(theirs->object, object);
+      continue;
+    }
+    causal::Object absent = other.absent;
+    if (is_plain) causal::cover_aliased(absent, object);
+    if (!page.verified || causal::check_for_lost_row(object, absent) != causal::JoinCheck::row_lost)
+      object = causal::join(std::move(object), std::move(absent));
   }
 }
 
@@ -131,7 +138,7 @@ bool absorb_confirmation(storage::ScanAnswer& first, const storage::ScanAnswer& 
 storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages, RowOrder before) {
   if (pages.size() == 1) return std::move(pages.front());
   for (auto& page : pages)
-    for (const auto& other : pages)
+    for (auto& other : pages)
       if (&other != &page) drop_reaped(page, other, before);
   storage::ScanAnswer joined;
   std::vector<storage::ScannedRow> rows;

@@ -264,7 +264,7 @@ constexpr std::array all = std::to_array<Mutant>({
      "a resumed link deletes values that its source has never seen", needs_history},
     {Bug::aliases_not_offered, "aliases_not_offered", "a site with a node down does not pass a reaped delete on",
      needs_history},
-    {Bug::partial_resync_final, "partial_resync_final", "a resync is not repeated for a replica that has missed it",
+    {Bug::aliases_ignored, "aliases_ignored", "a replica that has missed a resync brings a deleted value back",
      needs_history},
     {Bug::earlier_overwrite_wins, "earlier_overwrite_wins",
      "of two concurrent overwrites, readers see the earlier", needs_history},

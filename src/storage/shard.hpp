@@ -111,7 +111,7 @@ class Shard {
     /// The dots for which it has refused an offer. If the other replicas adopt that, no tombstone comes for such a
     /// value, so this replica adds one for its watches and feed readers.
     causal::Seen uncompared{};
-    causal::Dot last_drop{};  ///< of the last tombstone that mark_drop() has added in this process
+    causal::Dot last_drop{};  ///< the last that issue_for_drop() has issued in this process
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
   };
@@ -215,8 +215,21 @@ class Shard {
   void adopt_met_offers(PartitionId partition);
   /// Makes the readers of registers start again if this site has issued one of these dots, which no replica has.
   void note_lost_writes(PartitionId partition, const causal::Seen& unclaimed);
-  /// Adds a tombstone to a row from which a merge has dropped an attempt of a write, so that the links carry the row.
+  /// The values that a merge in a linked cluster may remove although no write has replaced them. Links, watches and the
+  /// feed find changes only by new dots.
+  struct Removals {
+    std::vector<causal::Dot> need_tombstone{};  ///< if these go, they are certainly deleted
+    bool is_unexplained{};                      ///< a value goes, for a reason that this replica does not know
+  };
+  /// Makes the row cover the incoming values that its aliases delete, and returns what the join may remove.
+  Removals prepare_linked_join(PartitionId partition, causal::Object& stored, const causal::Object& incoming);
+  causal::Dot issue_for_drop(PartitionId partition, const causal::VersionVector& context);
+  /// Adds a tombstone to a row from which a merge has dropped a value, so that the links carry the row.
   void mark_drop(PartitionId partition, causal::Object& filled);
+  /// Makes links resync, and watches and feed readers start again, because a value has gone without a tombstone.
+  void note_unexplained_removal(PartitionId partition, ring::KeyKind kind);
+  /// Adds a dot that no row has to `seen`, as that of a reaped tombstone. `bounds` say which readers it concerns.
+  void adopt_reaped_delete(PartitionId partition, causal::Dot dot, const ReapedDots& bounds);
   /// Sets `site_` and `other_sites_` from an encoded ring.
   void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -11,6 +12,7 @@
 #include "causal/codec.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
+#include "causal/visibility.hpp"
 #include "ring/ring.hpp"
 #include "storage/change_search.hpp"
 #include "storage/shard.hpp"
@@ -37,11 +39,30 @@ Error naming(const ring::Key& key, Error error) {
   return error;
 }
 
-causal::Seen dots_of_site(const causal::Seen& dots, ClusterId site) {
-  causal::Seen own;
-  for (const auto& [actor, counters] : dots.actors())
-    if (causal::is_of_site(actor, site)) own.join(actor, counters);
-  return own;
+/// Returns the attempts that a join may drop because of a retry record, and not because a write has replaced them. A
+/// write's only attempt, which is stored with its record, goes in the ordinary way.
+std::vector<causal::Dot> stray_attempts(const causal::Object& stored, const causal::Object& incoming,
+                                        const causal::Seen& seen) {
+  std::vector<causal::Dot> dots;
+  if (causal::count_retry_records(stored) + causal::count_retry_records(incoming) == 0) return dots;
+  for (const causal::Sibling& old : stored.siblings) {
+    const bool is_stray = causal::has_retry_record(stored, old.request)
+                              ? std::ranges::count(stored.siblings, old.request, &causal::Sibling::request) > 1
+                              : causal::has_retry_record(incoming, old.request);
+    if (is_stray && !old.tombstone) dots.push_back(old.dot);
+  }
+  for (const causal::Sibling& one : incoming.siblings)
+    if (!one.tombstone && !stored.context.covers(one.dot) && !seen.base().covers(one.dot)) dots.push_back(one.dot);
+  return dots;
+}
+
+/// Returns whether the join takes a value from the row, and brings no write that could have replaced it.
+bool removes_without_write(const causal::Object& stored, const causal::Object& incoming, const causal::Seen& seen) {
+  const auto is_new = [&](const auto& one) { return !seen.base().covers(one.dot) && !stored.context.covers(one.dot); };
+  const auto goes = [&](const causal::Sibling& old) {
+    return causal::is_value(old) && incoming.context.covers(old.dot) && incoming.find(old.dot) == nullptr;
+  };
+  return std::ranges::none_of(incoming.siblings, is_new) && std::ranges::any_of(stored.siblings, goes);
 }
 
 }  // namespace
@@ -114,15 +135,11 @@ MergeLinkedAnswer::Partition Shard::take_offer(const MergeLinked::Partition& pag
 /// Registers do not come back with their dots, so a reader would keep values that the site has lost. The loss therefore
 /// counts as a reaped delete, under a made-up dot that is the same at each replica.
 void Shard::note_lost_writes(PartitionId partition, const causal::Seen& unclaimed) {
-  Slot& slot = this->slot(partition);
-  const causal::Seen lost = dots_of_site(unclaimed, site_);
-  if (slot.state.seen().covers(lost)) return;
-  causal::Seen loss;
-  loss.add({causal::actor_of_site(site_, hash64(causal::encode(lost.maxima()))), 1});
-  reaped_.raise(partition, {.items = loss.base(), .registers = loss.base()});
-  ++slot.missed_deletes;
-  changes_.forget(partition);
-  adopt(partition, loss);
+  const causal::Seen lost = causal::dots_of_site(unclaimed, site_);
+  if (slot(partition).state.seen().covers(lost)) return;
+  const causal::Dot loss{causal::actor_of_site(site_, hash64(causal::encode(lost.maxima()))), 1};
+  const causal::VersionVector bound({loss});
+  adopt_reaped_delete(partition, loss, {.items = bound, .registers = bound});
 }
 
 /// The partition stays verified: it has applied every delete among these dots, or a comparison's tombstone for it.
@@ -131,22 +148,57 @@ void Shard::adopt_met_offers(PartitionId partition) {
   while (const auto offer = slot.offers.take_met(slot.state.seen())) {
     ensure(!slot.going, "a partition that is being dropped adopts nothing");
     const causal::Seen gained = offer->seen.without(slot.state.seen());
-    reaped_.raise(partition, ReapedDots::importing(gained.without(dots_of_site(gained, site_))));
+    reaped_.raise(partition, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site_))));
     if (offer->compared) changes_.forget(partition);
     if (planted(Bug::offer_unverifies)) verification_.invalidate(partition);
     adopt(partition, offer->seen);
   }
 }
 
+Shard::Removals Shard::prepare_linked_join(PartitionId partition, causal::Object& stored,
+                                           const causal::Object& incoming) {
+  const Slot& slot = this->slot(partition);
+  const causal::Seen& seen = slot.state.seen();
+  Removals removals{.need_tombstone = causal::cover_aliased(stored, seen, incoming)};
+  std::ranges::copy(stray_attempts(stored, incoming, seen), std::back_inserter(removals.need_tombstone));
+  if (!slot.uncompared.empty())
+    for (const causal::Dot dot : causal::live_dots(stored))
+      if (causal::has_dot_or_alias(slot.uncompared, dot)) removals.need_tombstone.push_back(dot);
+  removals.is_unexplained = removes_without_write(stored, incoming, seen);
+  return removals;
+}
+
 /// Merges also run before the peers have confirmed the partition's actor, so these dots have an actor of their own.
-void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
+causal::Dot Shard::issue_for_drop(PartitionId partition, const causal::VersionVector& context) {
   Slot& slot = this->slot(partition);
   causal::PartitionState issuer(slot.last_drop.actor, slot.last_drop.n, slot.state.seen());
-  slot.last_drop = issuer.issue(filled.context, random_, site_);
-  causal::Sibling tombstone{.dot = slot.last_drop, .tombstone = true, .flags = causal::dropped_attempt_flag};
+  return slot.last_drop = issuer.issue(context, random_, site_);
+}
+
+void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
+  causal::Sibling tombstone{
+      .dot = issue_for_drop(partition, filled.context), .tombstone = true, .flags = causal::dropped_attempt_flag};
   for (const causal::Sibling& sibling : filled.siblings) tombstone.hlc = std::max(tombstone.hlc, sibling.hlc);
   filled = causal::put(std::move(filled), {}, std::move(tombstone));
-  slot.state.observe(filled);
+  slot(partition).state.observe(filled);
+}
+
+/// The sender may instead have lost the row. A tombstone would then delete it at the replicas that still defend it.
+void Shard::note_unexplained_removal(PartitionId partition, ring::KeyKind kind) {
+  if (unread_.contains(partition)) return;  // an excluded member drops many values that have had a tombstone
+  const causal::Dot dot = issue_for_drop(partition, {});
+  ReapedDots reaped;
+  reaped.add_tombstone(kind, dot);
+  adopt_reaped_delete(partition, dot, reaped);
+}
+
+void Shard::adopt_reaped_delete(PartitionId partition, causal::Dot dot, const ReapedDots& bounds) {
+  reaped_.raise(partition, bounds);
+  ++slot(partition).missed_deletes;
+  changes_.forget(partition);
+  causal::Seen dots;
+  dots.add(dot);
+  adopt(partition, dots);
 }
 
 /// Without a tombstone, the other replicas would take the value for a lost row, and restore it.

@@ -108,23 +108,6 @@ ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, con
   return at_risk;
 }
 
-/// Returns the attempts that a join may drop because of a retry record, and not because a write has replaced them. A
-/// write's only attempt, which is stored with its record, goes in the ordinary way.
-std::vector<causal::Dot> stray_attempts(const causal::Object& stored, const causal::Object& incoming,
-                                        const causal::Seen& seen) {
-  std::vector<causal::Dot> dots;
-  if (causal::count_retry_records(stored) + causal::count_retry_records(incoming) == 0) return dots;
-  for (const causal::Sibling& old : stored.siblings) {
-    const bool is_stray = causal::has_retry_record(stored, old.request)
-                              ? std::ranges::count(stored.siblings, old.request, &causal::Sibling::request) > 1
-                              : causal::has_retry_record(incoming, old.request);
-    if (is_stray && !old.tombstone) dots.push_back(old.dot);
-  }
-  for (const causal::Sibling& one : incoming.siblings)
-    if (!one.tombstone && !stored.context.covers(one.dot) && !seen.base().covers(one.dot)) dots.push_back(one.dot);
-  return dots;
-}
-
 }  // namespace
 
 bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
@@ -152,7 +135,10 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
         (causal::reads_first(put.sibling.flags) || causal::has_expired(stored, *earlier, put.now)))
       stored.siblings.erase(earlier);
   }
-  if (!put.base.empty()) stored = causal::apply_merge(state, std::move(stored), std::move(base)).filled;
+  if (!put.base.empty()) {
+    if (site_ && ring::holds_plain_values(put.key.kind)) causal::cover_aliased(stored, state.seen(), base);
+    stored = causal::apply_merge(state, std::move(stored), std::move(base)).filled;
+  }
   causal::PutOutcome outcome;
   if (is_late_attempt(put, stored)) {
     outcome = {.filled = causal::fill(std::move(stored), state.seen()), .dot = {}, .repeated = true};
@@ -319,6 +305,8 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   place.asked_for &= incoming == Incoming::one || incoming == Incoming::hinted || exists;
   place.can_wait = incoming == Incoming::of_many_new;
   if (planted(Bug::leaf_not_updated)) place.share.reset();
+  const bool crosses = site_ && ring::holds_plain_values(key.kind);
+  const bool removes_by_alias = crosses && causal::cover_aliased(object, stored);
   auto guarded = guard_row(place, stored, object, incoming);
   if (!guarded) return std::unexpected(std::move(guarded.error()));
   if (*guarded) return **std::move(guarded);
@@ -330,16 +318,15 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   if (std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone))
     reaped_.raise(partition,
                   deletes_at_risk(key.kind, stored, object, reaped_.of(partition), incoming != Incoming::of_many));
-  const bool crosses = site_ && ring::holds_plain_values(key.kind);
-  auto strays = crosses ? stray_attempts(stored, object, state.seen()) : std::vector<causal::Dot>();
-  if (crosses && !slot.uncompared.empty())
-    for (const causal::Dot dot : causal::live_dots(stored))
-      if (causal::has_dot_or_alias(slot.uncompared, dot)) strays.push_back(dot);
+  const Removals removals = crosses ? prepare_linked_join(partition, stored, object) : Removals();
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
-  dropped |= std::ranges::any_of(strays, [&](causal::Dot dot) { return outcome.filled.find(dot) == nullptr; });
-  if (dropped && crosses) mark_drop(partition, outcome.filled);
+  dropped |= std::ranges::any_of(removals.need_tombstone, [&](causal::Dot dot) { return !outcome.filled.find(dot); });
+  if (dropped && crosses)
+    mark_drop(partition, outcome.filled);
+  else if (removes_by_alias || removals.is_unexplained)
+    note_unexplained_removal(partition, key.kind);
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
                      .confirms_deadlines = confirms_deadlines};

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 
 #include "base/request_name.hpp"
+#include "causal/alias.hpp"
 #include "causal/site_actor.hpp"
 #include "causal/visibility.hpp"
 #include "contract/linked_shards.hpp"
@@ -258,6 +259,83 @@ FOR_EACH_DISK("a replica that refuses an offer ends no feed, and reports the del
   const storage::ChangedKeys found = changed_keys(other, position);
   CHECK_FALSE(found.lacks_deletes);
   CHECK(found.keys == std::vector{named("a")});
+}
+
+FOR_EACH_DISK("a value that leaves a replica without a write counts as a reaped delete") {
+  auto [source, sink, other] = LinkedShards();
+  LinkedStore further{storage::Durability::full, 4};
+  for (LinkedStore* replica : {&sink, &other}) join_site(*replica, ClusterId{2});
+  deliver(other, "a", replace_value(source, "a", "1"));
+  remove_and_reap(source, "a");
+  const causal::Seen position = survey(other).seen;
+  const LinkPass pass = pull_link(sink, source);
+  SUBCASE("if the replica has missed the resync") {}
+  SUBCASE("if it has refused the offer, and then restarted") {
+    REQUIRE(merge_linked(other, pass.last_page()).error);
+    other.crash();
+  }
+  pull_within_site(other, sink);
+  pull_link(further, other);
+  REQUIRE(further.get("a").live());
+  deliver(other, "a", {.object = causal::encode(sink.get("a"))});
+  REQUIRE_FALSE(other.get("a").live());
+
+  pull_within_site(sink, other);
+  for (LinkedStore* replica : {&sink, &other}) CHECK(changed_keys(*replica, position).lacks_deletes);
+  pull_link(further, sink);
+  CHECK_FALSE(further.get("a").live());
+}
+
+// A known fault: the other replicas cannot tell that a reader has got the value.
+TEST_CASE("a feed learns of the delete although the value's only replica never returns" * doctest::should_fail()) {
+  Disk::hold_on<MemoryDisk>([] {
+    auto [source, sink, other] = LinkedShards();
+    for (LinkedStore* replica : {&sink, &other}) join_site(*replica, ClusterId{2});
+    deliver(other, "a", replace_value(source, "a", "1"));
+    remove_and_reap(source, "a");
+    pull_link(sink, source);
+    const storage::ChangedKeys found = changed_keys(sink, survey(other).seen);
+    CHECK((found.lacks_deletes || !found.keys.empty()));
+  });
+}
+
+FOR_EACH_DISK("a value whose alias a replica has adopted is deleted when it arrives") {
+  auto [silent, sink, other] = LinkedShards();
+  for (LinkedStore* replica : {&silent, &sink}) join_site(*replica, source_site);
+  const auto put = replace_value(silent, "a", "1");
+  const causal::Seen position = survey(silent).seen;
+  merge_linked(sink, {.partition = here, .offer = {{.seen = causal::aliases_of(position)}}});
+  SUBCASE("by anti-entropy") { pull_within_site(sink, silent); }
+  SUBCASE("by a read repair") { deliver(sink, "a", put); }
+  SUBCASE("as the base of a write") {
+    storage::Put tombstone = sink.put_command("a", {});
+    tombstone.sibling.tombstone = true;
+    tombstone.base = put.object;
+    ask<storage::PutAnswer>(sink, tombstone);
+  }
+  CHECK_FALSE(sink.get("a").live());
+  pull_within_site(silent, sink);
+  CHECK_FALSE(silent.get("a").live());
+  CHECK(changed_keys(sink, position).keys == std::vector{named("a")});
+  CHECK_FALSE(changed_keys(sink, position).lacks_deletes);
+}
+
+FOR_EACH_DISK("an alias takes a plain value from the replica that has it, and leaves a chunk") {
+  auto [silent, sink, other] = LinkedShards();
+  for (LinkedStore* replica : {&silent, &sink}) join_site(*replica, source_site);
+  replace_value(silent, "a", "1");
+  storage::Put chunk = silent.put_command("chunk", "bytes");
+  chunk.key = ring::Key::from_bytes(ring::join_names(ring::reserved_bucket, "c1")).value();
+  ask<storage::PutAnswer>(silent, chunk);
+  const causal::Seen position = survey(silent).seen;
+  const causal::Dot sibling = sink.put("a", "concurrent").value().dot;
+  merge_linked(sink, {.partition = here, .offer = {{.seen = causal::aliases_of(position)}}});
+
+  pull_within_site(silent, sink);
+  CHECK(causal::live_dots(silent.get("a")) == std::vector{sibling});
+  CHECK(changed_keys(silent, position).lacks_deletes);
+  pull_within_site(sink, silent);
+  CHECK(ask<storage::GetAnswer>(sink, storage::Get{here, chunk.key}).object.live());
 }
 
 FOR_EACH_DISK("a tombstone that a merge drops counts as reaped, and one that a put replaces does not") {

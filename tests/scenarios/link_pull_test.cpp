@@ -4,6 +4,7 @@
 #include "causal/fork_mark.hpp"
 #include "format/large/entry.hpp"
 #include "link_pull_scene.hpp"
+#include "sim/workloads/feed_reader.hpp"
 #include "wire/site_codec.hpp"
 
 namespace starling::sim {
@@ -190,6 +191,33 @@ TEST_CASE("a replica that has missed a resync brings no deleted value to a furth
     scene.run_for(30s);
     REQUIRE(scene.wait({1, 2}));
     CHECK(scene.values(2, scene.named(0)).empty());
+  }
+}
+
+TEST_CASE("a feed keeps its position through a resync that one replica misses") {
+  for (HostIndex down = 0; down < 3; ++down) {
+    CAPTURE(down);
+    PullScene scene(1);
+    scene.link_all();
+    for (std::size_t key = 0; key < 10; ++key) scene.write(key % 2, scene.named(key), "old");
+    scene.wait_all();
+    Verdict verdict;
+    FeedReader reader(scene.world(1), 1, verdict);
+    reader.verify(1min);
+    scene.change(0, ring::SitesChange::Kind::pause, 1);
+    for (const std::size_t key : {0, 1}) scene.delete_and_reap(0, scene.named(key));
+    scene.world(1).host(down).kill();
+    scene.run_for(10s);
+    scene.change(0, ring::SitesChange::Kind::resume, 1);
+    REQUIRE(scene.wait({0, 1}));
+    REQUIRE(scene.noticed(1, port::NoticeKind::link_resynced) > 0);
+    scene.world(1).start_all();
+    scene.run_for(30s);
+
+    reader.verify(1min);
+    CHECK(reader.copy.size() == 8);
+    CHECK(reader.restarts == "");
+    CHECK(verdict.take().empty());
   }
 }
 

@@ -93,8 +93,3 @@ TEST_CASE("every other planted bug is caught by a history that leads up to it") 
 TEST_CASE("small reads beyond the links' rate are refused early with any seed" * doctest::should_fail()) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) REQUIRE(small_reads(seed).empty());
 }
-
-// A known fault: the other replicas have not adopted the value's dot, so it shows until the resync is repeated.
-TEST_CASE("a deleted value does not show when its only replica returns" * doctest::should_fail()) {
-  CHECK(reads_after_silent_replica(2s).empty());
-}

@@ -6,8 +6,6 @@
 #include <iterator>
 #include <utility>
 
-#include "causal/site_actor.hpp"
-
 namespace starling::sites {
 namespace {
 
@@ -58,10 +56,9 @@ Link::Link(feed::Feed& feed, ClusterId source, LargeRows& large_rows, const home
 
 void Link::advance(const std::vector<storage::PartitionSurvey>& replicas, std::vector<ClusterId> direct_sites) {
   const auto is_reachable = [this](NodeId node) { return runner_.view().peers.reachable(node); };
-  const ActorId resync_counter = causal::actor_of_site(runner_.ring().cluster(), hash_words(channel_->source().value));
   for (const storage::PartitionSurvey& replica : replicas) {
     std::shared_ptr<Partition>& partition = (*partitions_)[replica.partition];
-    if (!partition) partition = std::make_shared<Partition>(replica.partition, runner_.now(), resync_counter);
+    if (!partition) partition = std::make_shared<Partition>(replica.partition, runner_.now(), runner_.ring().cluster());
     partition->on_surveyed(replica.seen, runner_.now());
     if (std::ranges::all_of(runner_.ring().owners(partition->id), is_reachable))
       partition->on_all_reachable(runner_.now());

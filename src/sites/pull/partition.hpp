@@ -38,8 +38,8 @@ struct Failures {
 /// A puller's state of one partition of one link. It is only in memory: a new puller starts from its replica's `seen`.
 class Partition {
  public:
-  Partition(PartitionId partition, Instant now, ActorId resync_counter)
-      : id(partition), position(resync_counter), progress_known_at(now) {}
+  Partition(PartitionId partition, Instant now, ClusterId sink)
+      : id(partition), position(sink), progress_known_at(now) {}
 
   const PartitionId id;
   bool is_released{};  ///< another node pulls it now, or the link is gone

@@ -63,7 +63,6 @@ wire::PartitionRead Position::next_read(PartitionId partition) {
       defers_next_pass_ = !relayed_.empty();
       forget_coming();
     }
-    wants_resync_ |= resync_count() % 2 == 1 && deferred().empty() && !planted(Bug::partial_resync_final);
     return {.partition = partition, .since = since(), .resync = wants_resync_};
   }
   // Otherwise a long pass would bring back the writes that this site has sent meanwhile.
@@ -117,6 +116,8 @@ FinishedPass Position::finish_pass() {
   if (pass.held) {
     pass.held->join(offer.required);
     absent = offer.seen.without(causal::with_aliases(*pass.held));
+    // A silent replica may be the only one that has such a write, and a watch may have delivered it.
+    offer.relayed.join(causal::dots_of_site(offer.seen, sink_).without(own_));
   }
   // These two sets cover the `since` of each read. A later page can also skip a row for a dot outside the offer, and
   // that write may have replaced an offered one.
@@ -134,7 +135,6 @@ FinishedPass Position::finish_pass() {
   coming_.join(pass.row_dots);
   wants_resync_ = false;
   leave_out_deferred(offer, absent.has_value());
-  if (absent) count_resync(offer);
   relayed_.join(offer.relayed.without(offer.required));
   return {std::move(offer), std::move(absent), withholds};
 }
@@ -154,20 +154,6 @@ void Position::offer_aliases(causal::Offer& offer) {
   const causal::Seen aliases = causal::aliases_of(offer.seen.up_to(deferred().without(own_).maxima()));
   for (causal::Seen* dots : {&offer.seen, &coming_}) dots->join(aliases);
   offer.reaped.join(aliases.maxima());  // makes further sites resync
-}
-
-std::uint64_t Position::resync_count() const {
-  return std::max(own_.max(resync_counter_), coming_.max(resync_counter_));
-}
-
-void Position::count_resync(causal::Offer& offer) {
-  const bool is_partial = !deferred().empty();
-  const bool was_partial = resync_count() % 2 == 1;
-  if (!is_partial && !was_partial) return;
-  const causal::Dot count{resync_counter_, resync_count() + (is_partial && was_partial ? 2 : 1)};
-  for (causal::Seen* dots : {&offer.seen, &coming_}) dots->join(count.actor, {count.n, {}});
-  // Makes a replica refuse the offer if it has a value that this comparison has missed too.
-  if (!is_partial) offer.reaped.advance(count);
 }
 
 void Position::forget_coming() {

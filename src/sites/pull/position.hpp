@@ -23,13 +23,11 @@ struct FinishedPass {
 /// An offer's relayed dots are adopted only once every replica has answered. If that is overdue, they are *deferred*:
 /// they stay among the coming dots, but no offer names them, so that the link goes on without the silent replica.
 ///
-/// That replica may hold a value with a deferred dot, which a resync cannot see. Such a resync is therefore *partial*,
-/// and is repeated once nothing is deferred. So that every later puller knows, the offers count in `seen`, under a
-/// made-up actor: a partial resync advances it to an odd number, and the next whole one to an even number.
-/// A partial resync also offers the aliases of the deferred dots (causal/alias.hpp), for the sites that pull from here.
+/// That replica may hold a value with a deferred dot, which the source has deleted. A resync therefore offers the
+/// aliases of the deferred dots (causal/alias.hpp). They delete such a value here, and at the sites that pull from here.
 class Position {
  public:
-  explicit Position(ActorId resync_counter) : resync_counter_(resync_counter) {}
+  explicit Position(ClusterId sink) : sink_(sink) {}
 
   /// Takes the present `seen` of this node's replica.
   void set_own(causal::Seen own);
@@ -85,11 +83,9 @@ class Position {
   FinishedPass finish_pass();
   void leave_out_deferred(causal::Offer& offer, bool is_resync);
   void offer_aliases(causal::Offer& offer);
-  std::uint64_t resync_count() const;
-  void count_resync(causal::Offer& offer);
   void forget_coming();
 
-  ActorId resync_counter_;
+  ClusterId sink_;
   /// From the first read of a pass to its end, the union of these two only grows.
   causal::Seen own_;
   causal::Seen coming_;

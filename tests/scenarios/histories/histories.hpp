@@ -65,8 +65,5 @@ std::vector<Violation> retry_after_all_restarted();
 std::vector<Violation> expiring_put_at_frozen_replica();
 std::vector<Violation> overwrite_in_delayed_connection();
 std::vector<Violation> small_reads(std::uint64_t seed);
-/// A value leaves site 1 from the only replica that has it, and site 0 deletes it while that replica is down. All sites
-/// are read `pause` after its return.
-std::vector<Violation> reads_after_silent_replica(Duration pause);
 
 }  // namespace starling::sim

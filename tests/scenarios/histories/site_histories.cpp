@@ -188,7 +188,40 @@ std::vector<Violation> writes_during_suspension() {
   return scene.judge();
 }
 
-std::vector<Violation> delete_past_silent_replica() { return reads_after_silent_replica(30s); }
+/// A value leaves site 1 from the only replica that has it, and site 0 deletes it while that replica is down.
+std::vector<Violation> delete_past_silent_replica() {
+  DistantSites scene(3);
+  for (const SiteIndex sink : {0, 2}) scene.demand(scene.link({1, sink}));
+  scene.wait_all();
+  World& middle = scene.world(1);
+  for (const HostIndex host : {1, 2}) middle.host(host).kill();
+  // Some of these dots reach site 0 only by an offer, so it relays all dots of their actor.
+  const Op overwrite{
+      .kind = Op::Kind::put, .client = Clients::no_habits, .key = 1, .strength = Op::Strength::one, .replace = true};
+  for (int write = 0; write < 4; ++write) {
+    scene.site[1].clients.submit(overwrite, 0, /*blind=*/true);
+    scene.run_for(10ms);
+  }
+  scene.run_for(15s);
+  for (const SiteIndex sink : {0, 2}) ensure(scene.get(sink, 1).values.size() == 1, "the value has crossed");
+  middle.host(0).kill();
+  for (const HostIndex host : {1, 2}) middle.host(host).start();
+  scene.read_and_remove(0, 1);
+  scene.collect_garbage();
+  scene.demand(scene.link({0, 1}));
+  for (const Route route : {Route{0, 1}, Route{1, 2}}) {
+    scene.demand(scene.wait(route));
+    scene.run_for(1ms);  // the checker takes events of one instant for concurrent
+  }
+  scene.get(2, 1);
+
+  middle.start_all();
+  for (int second = 0; second < 30; second += 2) {
+    scene.run_for(2s);
+    for (SiteIndex site = 0; site < scene.sites(); ++site) scene.get(site, 1);
+  }
+  return scene.violations();
+}
 
 std::vector<Violation> overwrites_during_cut() {
   LinkedPair scene;
@@ -324,7 +357,7 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::resync_skipped, "crossing", "tombstones are reaped during a suspension", writes_during_suspension},
     {Bug::resync_deletes_unseen, "reads", "the sink writes during a suspension", writes_during_suspension},
     {Bug::aliases_not_offered, "crossing", "a value's only replica is down", delete_past_silent_replica},
-    {Bug::partial_resync_final, "crossing", "a deleted value's only replica returns", delete_past_silent_replica},
+    {Bug::aliases_ignored, "crossing", "a deleted value's only replica returns", delete_past_silent_replica},
     {Bug::earlier_overwrite_wins, "later wins", "both sites overwrite a key during a cut", overwrites_during_cut},
     {Bug::manifest_before_chunks, "whole values", "both sites upload and download", uploads_at_both_sites},
     {Bug::actors_kept_unvouched, "no dot twice", "a site writes after its rollback", writes_after_site_rollback},
@@ -338,38 +371,6 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
 });
 
 }  // namespace
-
-std::vector<Violation> reads_after_silent_replica(Duration pause) {
-  DistantSites scene(3);
-  for (const SiteIndex sink : {0, 2}) scene.demand(scene.link({1, sink}));
-  scene.wait_all();
-  World& middle = scene.world(1);
-  for (const HostIndex host : {1, 2}) middle.host(host).kill();
-  // Some of these dots reach site 0 only by an offer, so it relays all dots of their actor.
-  const Op overwrite{
-      .kind = Op::Kind::put, .client = Clients::no_habits, .key = 1, .strength = Op::Strength::one, .replace = true};
-  for (int write = 0; write < 4; ++write) {
-    scene.site[1].clients.submit(overwrite, 0, /*blind=*/true);
-    scene.run_for(10ms);
-  }
-  scene.run_for(15s);
-  for (const SiteIndex sink : {0, 2}) ensure(scene.get(sink, 1).values.size() == 1, "the value has crossed");
-  middle.host(0).kill();
-  for (const HostIndex host : {1, 2}) middle.host(host).start();
-  scene.read_and_remove(0, 1);
-  scene.collect_garbage();
-  scene.demand(scene.link({0, 1}));
-  for (const Route route : {Route{0, 1}, Route{1, 2}}) {
-    scene.demand(scene.wait(route));
-    scene.run_for(1ms);  // the checker takes events of one instant for concurrent
-  }
-  scene.get(2, 1);
-
-  middle.start_all();
-  scene.run_for(pause);
-  for (SiteIndex site = 0; site < scene.sites(); ++site) scene.get(site, 1);
-  return scene.violations();
-}
 
 std::span<const PlantedHistory> site_histories() { return of_sites; }
 

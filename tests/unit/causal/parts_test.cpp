@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
+#include "causal/alias.hpp"
 #include "model.hpp"
 
 using namespace starling;
@@ -51,6 +52,16 @@ TEST_CASE("a write over what was read of the first part leaves all the other sib
     for (const Sibling& sibling : whole.siblings)
       RC_ASSERT((after.find(sibling.dot) == nullptr) == (part.find(sibling.dot) != nullptr));
   }));
+}
+
+TEST_CASE("a part has no alias of a sibling that is still to come") {
+  constexpr ActorId actor{7};
+  Object whole;
+  for (const std::uint64_t n : {1, 2}) whole = put(whole, {}, {.dot = {actor, n}, .value = "value"});
+  whole.context.advance({alias_of(actor), 2});
+  Object part = first_part(whole, 1);
+  cover_aliased(part, whole);
+  CHECK(join(part, whole) == whole);
 }
 
 TEST_CASE("a replica that joins all parts has joined the whole, whatever it had before") {

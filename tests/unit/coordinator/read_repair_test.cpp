@@ -1,3 +1,4 @@
+#include "causal/alias.hpp"
 #include "world.hpp"
 
 using namespace starling;
@@ -57,6 +58,17 @@ TEST_CASE("a replica that has not heard of a delete is sent it") {
   const auto deleted = object({tombstone(a2)});
   read_apart(world, deleted, old_object);
   CHECK(causal::decode_object(world.sent_to<wire::MergeRequest>(second).object) == deleted);
+}
+
+TEST_CASE("a value is deleted if another replica has the alias of its dot") {
+  World world;
+  causal::Object deleted;
+  deleted.context.advance({causal::alias_of(a1.actor), a1.n});
+  read_apart(world, deleted, old_object);
+  const auto repairs = world.sent<wire::MergeRequest>();
+  REQUIRE(repairs.size() == 1);
+  CHECK_FALSE(causal::join(*causal::decode_object(repairs[0].second.object), old_object).live());
+  CHECK(world.stored.empty());
 }
 
 TEST_CASE("replicas that agree are left alone") {

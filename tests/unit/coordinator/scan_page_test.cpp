@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "causal/alias.hpp"
 #include "world.hpp"
 
 using namespace starling;
@@ -62,6 +63,20 @@ TEST_CASE("pages are joined key by key, as far as all of them speak") {
   const auto whole = join_pages({other, first});
   CHECK(whole.complete_to.bytes.empty());
   CHECK(whole.rows.size() == 4);
+}
+
+TEST_CASE("a page loses the plain values whose aliases another replica has") {
+  const ring::Key plain = key_of("key");
+  const ring::Key atomic = ring::Key::make_atomic("", "key").value();
+  storage::ScanAnswer other;
+  other.absent.context.advance({causal::alias_of(a1.actor), a1.n});
+  const auto shows_value = [&](const ring::Key& key) {
+    return join_pages({{{{key, object({sibling(a1, "old")})}}}, other}).rows.at(0).object.find(a1) != nullptr;
+  };
+  CHECK(shows_value(atomic));
+  CHECK_FALSE(shows_value(plain));
+  other.rows.push_back({plain, causal::put(other.absent, {}, sibling(b1, "concurrent"))});
+  CHECK_FALSE(shows_value(plain));
 }
 
 TEST_CASE("a page that cannot be the answer is told") {

@@ -12,7 +12,7 @@
 namespace starling::sites {
 namespace {
 
-constexpr ActorId counter{9};
+constexpr ClusterId site{9};
 
 causal::Seen dots(std::initializer_list<std::uint64_t> counters) {
   causal::Seen seen;
@@ -32,7 +32,7 @@ FinishedPass last_page(Position& position, const wire::PartitionPage& page, cons
 }
 
 TEST_CASE("an offer requires every dot that its pass has brought or skipped") {
-  Position position(counter);
+  Position position(site);
   position.set_own(dots({1}));
   CHECK(last_page(position, {.seen = dots({1, 2, 3, 4}), .assumed = dots({4})}, dots({3})).offer.required ==
         dots({1, 3, 4}));
@@ -46,7 +46,7 @@ TEST_CASE("an offer requires every dot that its pass has brought or skipped") {
 }
 
 TEST_CASE("a pass of several pages") {
-  Position position(counter);
+  Position position(site);
   position.set_own(dots({9}));
   const wire::ReplicaBoot replica{NodeId{1}, 1};
   CHECK_FALSE(position.on_page({.replica = replica, .seen = dots({1, 2, 3}), .complete_to = "k"}, dots({1})).value());
@@ -68,7 +68,7 @@ TEST_CASE("a pass of several pages") {
 
 TEST_CASE("gaps are listed only until the source can resolve their abbreviation") {
   const causal::Seen of_source = every_nth(4);
-  Position position(counter);
+  Position position(site);
   position.set_own(every_nth(2));
   CHECK(position.next_read({}).since.covers(every_nth(2)));
   last_page(position, {.seen = of_source}, {});
@@ -79,7 +79,7 @@ TEST_CASE("gaps are listed only until the source can resolve their abbreviation"
 }
 
 TEST_CASE("dots that do not arrive are asked for again, but not while their work goes on") {
-  Partition partition({}, {}, counter);
+  Partition partition({}, {}, site);
   partition.on_surveyed({}, {});
   last_page(partition.position, {.seen = dots({1})}, dots({1}));
   const std::uint64_t copy = partition.jobs.begin();
@@ -93,7 +93,7 @@ TEST_CASE("dots that do not arrive are asked for again, but not while their work
 }
 
 TEST_CASE("relayed dots that are overdue leave the offers, which then require the rows of their pass") {
-  Position position(counter);
+  Position position(site);
   position.set_own({});
   const wire::PartitionPage page{.seen = dots({1, 2, 3}), .relayed = dots({1, 3})};
   CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
@@ -108,34 +108,23 @@ TEST_CASE("relayed dots that are overdue leave the offers, which then require th
   CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
 }
 
-TEST_CASE("any later puller repeats a resync that has deferred dots") {
-  const wire::PartitionPage page{
-      .seen = dots({1, 2}), .relayed = dots({1}), .reaped = dots({1, 2}).base(), .resync_held = dots({})};
-  Position first(counter);
-  first.set_own({});
-  CHECK(last_page(first, page, {}).offer.seen == dots({1, 2}));
-  first.doubt();
-  const causal::Offer partial = last_page(first, page, {}).offer;
-  CHECK(partial.seen.intersection(dots({1, 2})) == dots({2}));
-  CHECK_FALSE(first.next_read({}).resync);
-
-  Position later(counter);
-  later.set_own(partial.seen);
-  CHECK(later.next_read({}).resync);
-  causal::Offer whole = last_page(later, page, {}).offer;
-  CHECK_FALSE(later.next_read({}).resync);
-
-  whole.compared = true;
-  whole.required = partial.seen;
-  causal::Seen with_missed_value = partial.seen;
-  with_missed_value.join(dots({1}));
-  CHECK(causal::is_outdated(whole, with_missed_value));
-  CHECK_FALSE(causal::is_outdated(whole, partial.seen));
+TEST_CASE("a resync takes the site's own dots for relayed, and offers their aliases if it must defer them") {
+  causal::Seen own_write;
+  own_write.add({causal::actor_of_site(site, 1ULL << 40), 1});
+  wire::PartitionPage page{.seen = dots({1}), .resync_held = dots({})};
+  page.seen.join(own_write);
+  Position position(site);
+  position.set_own({});
+  CHECK(last_page(position, page, {}).offer.relayed == own_write);
+  position.doubt();
+  const causal::Offer offer = last_page(position, page, {}).offer;
+  CHECK(offer.seen.without(dots({1})) == causal::aliases_of(own_write));
+  CHECK(offer.relayed.empty());
 }
 
 TEST_CASE("a further site learns from the aliases which deferred dots are deleted") {
   const wire::PartitionPage page{.seen = dots({1, 2, 3}), .relayed = dots({1, 2, 3}), .resync_held = dots({2})};
-  Position middle(counter);
+  Position middle(site);
   middle.set_own({});
   last_page(middle, page, dots({2}));
   middle.doubt();
@@ -143,7 +132,7 @@ TEST_CASE("a further site learns from the aliases which deferred dots are delete
   REQUIRE(partial.seen.intersection(page.seen) == dots({2}));
   CHECK_FALSE(page.seen.covers(partial.seen, partial.reaped));
 
-  Position further(ActorId{10});
+  Position further(ClusterId{10});
   further.set_own(dots({1}));
   const causal::Seen aliases = causal::aliases_of(page.seen);
   wire::PartitionPage relayed{.seen = partial.seen, .reaped = partial.reaped, .resync_held = dots({2})};
