@@ -39,9 +39,12 @@ bool seems_down(NodeId node, const port::View& view) {
 }
 
 /// Returns the first untried replica that is healthy, else the first that is reachable, else none.
-NodeId choose_proposer(const ring::Key& key, const std::vector<NodeId>& tried, const Step& step) {
+///
+/// A copy is proposed only here. Its age must not be too low, and no node knows how long a message was in transit.
+NodeId choose_proposer(const port::AtomicRequest& request, const std::vector<NodeId>& tried, const Step& step) {
   NodeId fallback;
-  for (const NodeId node : step.view.ring.preference_list(step.partition_of(key))) {
+  for (const NodeId node : step.view.ring.preference_list(step.partition_of(request.key))) {
+    if (request.operation.kind == Operation::Kind::copy && node != step.self) continue;
     if (!step.reachable(node) || std::ranges::find(tried, node) != tried.end()) continue;
     if (!seems_down(node, step.view) && !step.view.has_slow_disk(node)) return node;
     if (!fallback) fallback = node;
@@ -122,7 +125,7 @@ void Router::read_and_subscribe(ring::Key key, Step& step) {
 
 void Router::forward(Route& route, Step& step) {
   route.since = step.view.now;
-  route.proposer = choose_proposer(route.request.key, route.tried, step);
+  route.proposer = choose_proposer(route.request, route.tried, step);
   if (route.proposer == route.slow_proposer) route.slow_proposer = {};
   if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
   const bool may_be_held = step.view.flow != nullptr && !route.was_held && is_write(route.request.operation);
@@ -257,7 +260,7 @@ bool Router::should_move(const Route& route, Step& step) {
   const port::View& view = step.view;
   const bool is_at_first_proposer = route.proposer && route.tried.empty();
   if (view.now < route.since + failover_delay || view.now >= route.deadline || !is_at_first_proposer) return false;
-  const NodeId next = choose_proposer(route.request.key, {route.proposer}, step);
+  const NodeId next = choose_proposer(route.request, {route.proposer}, step);
   if (!next) return false;
   if (seems_down(route.proposer, view))
     return view.peers.suspected(route.proposer) || view.now >= route.since + transfer_allowance(route.request);

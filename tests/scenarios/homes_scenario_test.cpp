@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "sim/workloads/feed_reader.hpp"
+#include "sim/world/rings.hpp"
 #include "sites/homes/first_homes.hpp"
 #include "sites_scene.hpp"
 
@@ -168,6 +169,37 @@ TEST_CASE_FIXTURE(HomesScene, "a new puller resumes at the saved position") {
   wait_all();
   CHECK_FALSE(read(1, key("7")).found());
   CHECK(noticed(1, port::NoticeKind::atomic_copied) <= copied + 2);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a second puller's copy does not wait in a connection, and then undo a later delete") {
+  link_all();
+  const std::uint64_t version = write(0, key("k"));
+  wait_all();
+  World& sink = world(1);
+  const ring::Ring ring = ring_of(sink).value();
+  const auto replicas = ring.preference_list(ring.partition_of(key("k").token));
+  const auto host_of = [&](NodeId node) {
+    HostIndex host = 0;
+    while (sink.host(host).id() != node) ++host;
+    return host;
+  };
+  const HostIndex first = host_of(replicas[0]), second = host_of(replicas[1]);
+  const wire::AtomicOperation copy{.kind = Kind::copy,
+                                   .value = "value",
+                                   .version_min = version,
+                                   .request_id = 1,
+                                   .retry_age_ms = 0,
+                                   .session = 1,
+                                   .sequence = 1,
+                                   .home = sink.host(first).policy()->sites.homes.of("b").stamp()};
+  sink.network().links().clog(second, first);
+  sink.host(second).ask(port::AtomicRequest{key("k"), copy}, [](const auto&) {});
+  erase(0, key("k"));
+  run_for(2s);
+  sink.network().links().unclog(second, first);
+  run_for(10s);
+  wait_all();
+  CHECK(read(1, key("k")).version == 0);
 }
 
 TEST_CASE_FIXTURE(HomesScene, "a delete that was reaped during a suspension reaches the copy") {

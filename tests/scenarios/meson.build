@@ -132,6 +132,10 @@ test('two replicas drop the values that a resync has missed', kvsim, args: ['--s
 test('a reaped delete goes round a cycle', kvsim, args: ['--sites', '--seed', '1799200002319'],
   suite: ['scenarios', 'deep'], timeout: 300)
 
+# Two nodes pull at once, and the connection between them loses large packets.
+test('a late copy of an atomic key does not undo its delete', kvsim, args: ['--sites', '--seed', '1799300000110'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # An unnoticed rollback splits one site's ring, in which a removed user then lives on.
 test('a linked site with two rings spoils no other', kvsim, args: ['--sites', '--seed', '1328'],
   suite: ['scenarios', 'deep'], timeout: 300)
