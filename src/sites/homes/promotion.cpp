@@ -288,9 +288,8 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       if (!request_.force)
         return then_(
             fail(ErrorCode::unavailable,
-                 fmt::format("site {} has not handed over ({}). Try again, or take over with --force, which may "
-                             "lose {}",
-                             name, cause, loss)));
+                 fmt::format("site {} has not handed over ({}). {}, or take over with --force, which may lose {}", name,
+                             cause, sites().find_link(site) != nullptr ? "Try again" : "Add the link", loss)));
       reply_.forced = true;
       reply_.warnings.push_back(fmt::format("Site {} has not handed over, so this site may lack {}.", name, loss));
       reply_.warnings.push_back(
