@@ -183,7 +183,8 @@ void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
   slot(partition).state.observe(filled);
 }
 
-/// The sender may instead have lost the row. A tombstone would then delete it at the replicas that still defend it.
+/// The row is now empty, so the sender may instead have lost it. A tombstone would then delete it at the replicas
+/// that still defend it.
 void Shard::note_unexplained_removal(PartitionId partition, ring::KeyKind kind) {
   if (unread_.contains(partition)) return;  // an excluded member drops many values that have had a tombstone
   const causal::Dot dot = issue_for_drop(partition, {});

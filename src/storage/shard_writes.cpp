@@ -249,6 +249,8 @@ void Shard::adopt_pulled(const MergePage& page) {
   if (!own.covers(*page.seen, reaped.items)) ++slot.missed_deletes;
   const bool misses_deletes = !own.covers(*page.seen, reaped.of_replicas());
   if (misses_deletes) changes_.forget(page.partition);
+  if (misses_deletes && site_)  // the peer has deferred these dots
+    slot.uncompared.join(page.seen->intersection(causal::aliases_of(own.without(*page.seen))));
   if (!own.covers(*page.seen)) {
     if (page.transferred) slot.gained_ms = replaced_.now_ms();
     if (misses_deletes || !page.follows_link) verification_.invalidate(page.partition);
@@ -323,9 +325,10 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   // An empty join says nothing about replaced writes: we may have lost the row.
   bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
   dropped |= std::ranges::any_of(removals.need_tombstone, [&](causal::Dot dot) { return !outcome.filled.find(dot); });
-  if (dropped && crosses)
+  const bool is_unexplained = removes_by_alias || removals.is_unexplained;
+  if (crosses && (dropped || (is_unexplained && !outcome.filled.siblings.empty())))
     mark_drop(partition, outcome.filled);
-  else if (removes_by_alias || removals.is_unexplained)
+  else if (is_unexplained)
     note_unexplained_removal(partition, key.kind);
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,

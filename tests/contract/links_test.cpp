@@ -320,6 +320,20 @@ FOR_EACH_DISK("a value whose alias a replica has adopted is deleted when it arri
   CHECK_FALSE(changed_keys(sink, position).lacks_deletes);
 }
 
+FOR_EACH_DISK("a replica that adopts the alias of its own value adds a tombstone when a repair takes the value") {
+  auto [silent, sink, other] = LinkedShards();
+  for (LinkedStore* replica : {&silent, &sink}) join_site(*replica, source_site);
+  replace_value(silent, "a", "1");
+  const causal::Seen position = survey(silent).seen;
+  const causal::Seen aliases = causal::aliases_of(position);
+  merge_linked(sink, {.partition = here, .offer = {{.seen = aliases, .reaped = aliases.maxima()}}});
+  pull_within_site(silent, sink);
+  deliver(silent, "a", {.object = causal::encode(sink.get("a"))});
+  CHECK_FALSE(silent.get("a").live());
+  CHECK(changed_keys(silent, position).keys == std::vector{named("a")});
+  CHECK_FALSE(changed_keys(silent, position).lacks_deletes);
+}
+
 FOR_EACH_DISK("an alias takes a plain value from the replica that has it, and leaves a chunk") {
   auto [silent, sink, other] = LinkedShards();
   for (LinkedStore* replica : {&silent, &sink}) join_site(*replica, source_site);
@@ -333,7 +347,8 @@ FOR_EACH_DISK("an alias takes a plain value from the replica that has it, and le
 
   pull_within_site(silent, sink);
   CHECK(causal::live_dots(silent.get("a")) == std::vector{sibling});
-  CHECK(changed_keys(silent, position).lacks_deletes);
+  CHECK_FALSE(changed_keys(silent, survey(sink).seen).keys.empty());
+  CHECK_FALSE(changed_keys(silent, position).lacks_deletes);
   pull_within_site(sink, silent);
   CHECK(ask<storage::GetAnswer>(sink, storage::Get{here, chunk.key}).object.live());
 }

@@ -221,6 +221,43 @@ TEST_CASE("a feed keeps its position through a resync that one replica misses") 
   }
 }
 
+TEST_CASE("also if that replica returns with deleted values that no other has had") {
+  for (HostIndex alone = 0; alone < 3; ++alone) {
+    CAPTURE(alone);
+    PullScene scene(4);
+    World& sink = scene.world(1);
+    scene.link_all();
+    Verdict verdict;
+    FeedReader reader(sink, 1, verdict);
+    reader.verify(1min);
+    for (const HostIndex other : {(alone + 1) % 3, (alone + 2) % 3}) sink.host(other).kill();
+    for (std::size_t key = 20; key < 28; ++key)
+      sink.ask(alone, port::PutRequest{.key = scene.named(key), .value = "old", .w = {QuorumLevel::Kind::one}});
+    scene.run_for(15s);
+    scene.change(0, ring::SitesChange::Kind::pause, 1);
+    sink.host(alone).kill();
+    for (const HostIndex other : {(alone + 1) % 3, (alone + 2) % 3}) sink.host(other).start();
+    for (std::size_t key = 20; key < 28; ++key) scene.delete_and_reap(0, scene.named(key));
+    scene.change(0, ring::SitesChange::Kind::resume, 1);
+    REQUIRE(scene.wait({0, 1}));
+    for (const HostIndex puller : {(alone + 1) % 3, (alone + 2) % 3}) {
+      sink.host(puller).kill();
+      sink.host(puller).start();
+      scene.run_for(10s);
+    }
+
+    sink.host(alone).start();
+    for (int turn = 0; turn < 300; ++turn) {
+      const auto reply = sink.ask(alone, port::GetRequest{scene.named(20 + turn % 8)});
+      if (const auto* got = std::get_if<port::GetReply>(&reply.value())) CHECK(got->values.empty());
+      scene.run_for(100ms);
+    }
+    reader.verify(1min);
+    CHECK(reader.restarts == "");
+    CHECK(verdict.take().empty());
+  }
+}
+
 TEST_CASE("a resync writes no tombstone before its node knows the time") {
   PullScene scene(1);
   scene.write(0, scene.named(0), "deleted");

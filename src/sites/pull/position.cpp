@@ -116,9 +116,9 @@ FinishedPass Position::finish_pass() {
   if (pass.held) {
     pass.held->join(offer.required);
     absent = offer.seen.without(causal::with_aliases(*pass.held));
-    // A silent replica may be the only one that has such a write, and a watch may have delivered it.
-    offer.relayed.join(causal::dots_of_site(offer.seen, sink_).without(own_));
   }
+  // A silent replica may be the only one that has such a write, and a watch may have delivered it.
+  offer.relayed.join(causal::dots_of_site(offer.seen, sink_).without(own_));
   // These two sets cover the `since` of each read. A later page can also skip a row for a dot outside the offer, and
   // that write may have replaced an offered one.
   const bool is_one_page = pass.after.empty();
@@ -133,8 +133,9 @@ FinishedPass Position::finish_pass() {
   }
   coming_.join(offer.seen);
   coming_.join(pass.row_dots);
-  wants_resync_ = false;
   leave_out_deferred(offer, absent.has_value());
+  // Aliases behind a gap are in no context, and only a resync can close it.
+  wants_resync_ = absent && withholds && !withheld.up_to(deferred().maxima()).empty();
   relayed_.join(offer.relayed.without(offer.required));
   return {std::move(offer), std::move(absent), withholds};
 }

@@ -24,7 +24,7 @@ struct FinishedPass {
 /// they stay among the coming dots, but no offer names them, so that the link goes on without the silent replica.
 ///
 /// That replica may hold a value with a deferred dot, which the source has deleted. A resync therefore offers the
-/// aliases of the deferred dots (causal/alias.hpp). They delete such a value here, and at the sites that pull from here.
+/// aliases of the deferred dots (causal/alias.hpp), which delete such a value here and at further sites.
 class Position {
  public:
   explicit Position(ClusterId sink) : sink_(sink) {}

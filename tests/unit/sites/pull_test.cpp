@@ -108,7 +108,7 @@ TEST_CASE("relayed dots that are overdue leave the offers, which then require th
   CHECK(last_page(position, page, dots({3})).offer.relayed == dots({1, 3}));
 }
 
-TEST_CASE("a resync takes the site's own dots for relayed, and offers their aliases if it must defer them") {
+TEST_CASE("the site's own dots count as relayed, and a resync offers their aliases if it must defer them") {
   causal::Seen own_write;
   own_write.add({causal::actor_of_site(site, 1ULL << 40), 1});
   wire::PartitionPage page{.seen = dots({1}), .resync_held = dots({})};
@@ -120,6 +120,22 @@ TEST_CASE("a resync takes the site's own dots for relayed, and offers their alia
   const causal::Offer offer = last_page(position, page, {}).offer;
   CHECK(offer.seen.without(dots({1})) == causal::aliases_of(own_write));
   CHECK(offer.relayed.empty());
+
+  Position later(site);
+  later.set_own(offer.seen);
+  CHECK(last_page(later, {.seen = page.seen}, {}).offer.relayed == own_write);
+}
+
+TEST_CASE("a resync is repeated if withheld dots leave a gap in its aliases") {
+  Position position(site);
+  position.set_own({});
+  const wire::PartitionPage page{
+      .seen = dots({1, 2}), .relayed = dots({2}), .resync_held = dots({1}), .withheld = dots({1})};
+  last_page(position, page, {});
+  CHECK_FALSE(position.next_read({}).resync);
+  position.doubt();
+  last_page(position, page, {});
+  CHECK(position.next_read({}).resync);
 }
 
 TEST_CASE("a further site learns from the aliases which deferred dots are deleted") {
