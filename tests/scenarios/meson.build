@@ -136,6 +136,10 @@ test('a reaped delete goes round a cycle', kvsim, args: ['--sites', '--seed', '1
 test('a late copy of an atomic key does not undo its delete', kvsim, args: ['--sites', '--seed', '1799300000110'],
   suite: ['scenarios', 'deep'], timeout: 300)
 
+# A node that is cut off starts from a snapshot that is older than the first user.
+test('a rolled-back node cannot verify the contexts of a secret that it lacks', kvsim,
+  args: ['--sites', '--seed', '1799300001278'], suite: ['scenarios', 'deep'], timeout: 300)
+
 # An unnoticed rollback splits one site's ring, in which a removed user then lives on.
 test('a linked site with two rings spoils no other', kvsim, args: ['--sites', '--seed', '1328'],
   suite: ['scenarios', 'deep'], timeout: 300)

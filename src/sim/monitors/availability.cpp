@@ -120,6 +120,12 @@ class Replicas {
   Instant began_;
 };
 
+/// Returns whether the host has returned to a ring from before the first user, and so cannot verify the new contexts.
+bool has_forgotten_secret(const Conditions& conditions, HostIndex host) {
+  const auto has_secret = [](const ring::Ring* ring) { return ring->policy().secret.has_value(); };
+  return !has_secret(conditions.ring_of(host)) && std::ranges::any_of(conditions.rings_of(host, {}), has_secret);
+}
+
 }  // namespace
 
 std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const Attempt& attempt,
@@ -154,6 +160,8 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
   if (attempt.error == ErrorCode::too_many_siblings) return Exemption::sibling_limit;
   if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *conditions_.ring_of(attempt.host), attempt.host))
     return Exemption::node_impaired;
+  if (attempt.words.contains("new secret") && has_forgotten_secret(conditions_, attempt.host))
+    return Exemption::unnoticed_rollback;
   const bool lacks_time = attempt.words.contains(unknown_time().message);
   if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
     if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;
