@@ -10,6 +10,8 @@
 #include "sim/check/convergence.hpp"
 #include "sim/check/story.hpp"
 #include "sim/faults/site_faults.hpp"
+#include "sim/settling.hpp"
+#include "sim/world/rings.hpp"
 
 namespace starling::sim {
 
@@ -39,6 +41,16 @@ void keep_readmitting(LinkedWorlds& worlds, SiteIndex site) {
     const port::ChangeRequest recover{.kind = port::ChangeRequest::Kind::remove, .force = true};
     worlds.command(site, recover, [](const Result<>&) {});
   });
+}
+
+/// Follows the advice of the status: a recovering partition waits for all its replicas.
+void remove_lost_members(World& world) {
+  for (HostIndex host = 0; host < world.hosts(); ++host) {
+    if (!world.host(host).ready()) continue;
+    const port::ChangeRequest removal = forced_removal_of_the_lost(world, *ring_at(world, host));
+    if (!removal.nodes.empty()) world.ask(host, removal);
+    return;
+  }
 }
 
 }  // namespace
@@ -136,6 +148,7 @@ bool LinkRun::wait_for_all() {
 
 Dump LinkRun::exchange(const std::set<std::size_t>& keys) {
   Dump all;
+  const Instant recovered_by = worlds_.now() + setting_.trial.recovery / 2;
   const auto read_sites = [&]() -> Result<> {
     all = {};
     for (SiteIndex site = 0; site < worlds_.sites(); ++site) {
@@ -144,6 +157,7 @@ Dump LinkRun::exchange(const std::set<std::size_t>& keys) {
       std::ranges::move(one.holdings, std::back_inserter(all.holdings));
       std::ranges::move(one.violations, std::back_inserter(all.violations));
       all.at = one.at;
+      if (one.recovering && worlds_.now() >= recovered_by) remove_lost_members(worlds_.world(site));
       if (!is_settled) return fail(ErrorCode::unavailable, fmt::format("those of site {} differ", site));
     }
     return {};
