@@ -111,6 +111,18 @@ TEST_CASE_FIXTURE(HomesScene, "promotions under load lose no increment") {
   CHECK(refuses(1, "other"));
 }
 
+// A known fault: a copy has no version for a deleted key, so the new home goes by its own clock.
+TEST_CASE_FIXTURE(HomesScene, "a deleted key's version grows at its new home, if the old one's clocks were ahead" *
+                                  doctest::should_fail()) {
+  link_all();
+  for (HostIndex host = 0; host < 3; ++host) world(0).host(host).clock().jump(24h);
+  run_for(10s);
+  const std::uint64_t version = write(0, key("k"));
+  erase(0, key("k"));
+  succeeded(promote(1));
+  CHECK(write(1, key("k")) > version);
+}
+
 TEST_CASE_FIXTURE(HomesScene, "a forced promotion states the loss, and the former home discards its later writes") {
   link_all();
   for (const char* name : {"changed", "deleted"}) write(0, key(name), "before");
