@@ -47,7 +47,7 @@ class Data(two_releases.TwoReleases):
                 self.assertEqual(wrong[:5], [], f"and more: {len(wrong)} in all, read through {node.name}")
 
     def status(self):
-        with self.present[0].connect() as client:
+        with self.present[-1].connect() as client:
             return client.call("cluster.status")
 
     def start(self, nodes):
@@ -57,10 +57,13 @@ class Data(two_releases.TwoReleases):
             node.wait_for("ready:")
 
     def test_everything_is_there_and_goes_on(self):
-        self.start(self.present)
+        # The node that was killed starts last: the others admit it by a new ring, and until then have the stored one.
+        killed, *stopped = self.present
+        self.start(stopped)
         status = self.status()
         self.assertEqual((status[b"epoch"], status[b"change"][b"stage"].decode()),
                          (MANIFEST["epoch"], MANIFEST["stage"]))
+        self.start([killed])
 
         # What was written while one was away is with the others, or kept by them until it is back.
         self.wait_until(lambda: data_nodes.hints_owed(self.present, AWAY) == sum(MANIFEST["hints"].values()))
