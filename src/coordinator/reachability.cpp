@@ -36,8 +36,7 @@ Result<causal::VersionVector> open_context(Token key, BytesView context, const S
   if (seen || ring.policy().secret ||
       2 * std::ranges::count_if(ring.members(), is_reachable) > std::ssize(ring.members()))
     return seen;
-  return fail(ErrorCode::unavailable,
-              "this node does not know the context, and reaches too few members to learn of a new secret");
+  return fail(ErrorCode::unavailable, unknown_secret_message);
 }
 
 Error ring_unsettled() {

@@ -204,7 +204,10 @@ TEST_CASE("users: a node that is rolled back while it is cut off does not call t
   scene.world.host(2).kill();
   scene.world.host(2).disk().restore(before);
   scene.restart_with(2, wire::newest_version);
-  CHECK(scene.put_error(2, context) != ErrorCode::bad_context);
+  const port::PutRequest put{.key = *ring::Key::make("", "k"), .context = context, .w = {QuorumLevel::Kind::one}};
+  const Error refusal = std::get<port::Failure>(scene.world.ask(2, put).value()).error;
+  CHECK(refusal.code == ErrorCode::unavailable);
+  CHECK(refusal.message.contains("new secret"));
 }
 
 TEST_CASE("users: the upgrade is finished only when all members are upgraded, and then no older node joins") {

@@ -6,6 +6,7 @@
 
 #include "atomic/batch.hpp"
 #include "base/cluster_time.hpp"
+#include "coordinator/reachability.hpp"
 #include "coordinator/retries.hpp"
 #include "sim/world/keys.hpp"
 
@@ -160,7 +161,7 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
   if (attempt.error == ErrorCode::too_many_siblings) return Exemption::sibling_limit;
   if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *conditions_.ring_of(attempt.host), attempt.host))
     return Exemption::node_impaired;
-  if (attempt.words.contains("new secret") && has_forgotten_secret(conditions_, attempt.host))
+  if (attempt.words.contains(coordinator::unknown_secret_message) && has_forgotten_secret(conditions_, attempt.host))
     return Exemption::unnoticed_rollback;
   const bool lacks_time = attempt.words.contains(unknown_time().message);
   if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
