@@ -79,6 +79,11 @@ causal::Sibling to_sibling(const Register& state, bool may_compress, Compression
 
 Ballot ballot_of(const causal::Sibling& proposal) { return {format::register_epoch(proposal.value), proposal.hlc}; }
 
+std::uint64_t version_of(const causal::Sibling& proposal) {
+  ByteReader in(proposal.value);
+  return format::read_register_head(in).version;
+}
+
 const causal::Sibling* top_sibling(const causal::Object& row) {
   const causal::Sibling* top = nullptr;
   for (const causal::Sibling& sibling : row.siblings)

@@ -48,6 +48,7 @@ struct Register {
 causal::Sibling to_sibling(const Register& state, bool may_compress = false, CompressionTotals* totals = nullptr);
 /// Returns the ballot of a stored proposal.
 Ballot ballot_of(const causal::Sibling& proposal);
+std::uint64_t version_of(const causal::Sibling& proposal);
 /// Returns the sibling with the highest ballot, or null.
 const causal::Sibling* top_sibling(const causal::Object& row);
 /// Returns the row's proposal with the highest ballot, or a register with round 0 if it has none.

@@ -220,8 +220,10 @@ void Service::with_sweeper(const port::View& view, port::Outbox& out, const std:
   });
 }
 
+std::uint64_t Service::highest_round() const { return roles_->ceiling.highest_round(); }
+
 void Service::on_pull(NodeId from, const wire::PullRequest& pull, port::Outbox& out) const {
-  const std::uint64_t round = roles_->ceiling.highest_round();
+  const std::uint64_t round = highest_round();
   if (pull.whole && round != 0) out.send(from, wire::AtomicSyncReply{.request = {}, .round = round});
 }
 

@@ -55,7 +55,9 @@ class Service {
   std::size_t sweeps() const;
   std::uint64_t swept() const;
 
-  /// Sends a pending replica the highest round ahead of the rows, since it bounds the versions of swept keys.
+  /// Returns a bound of the versions of all keys that this replica has seen swept.
+  std::uint64_t highest_round() const;
+  /// Sends a pending replica that round, ahead of the rows.
   void on_pull(NodeId from, const wire::PullRequest& pull, port::Outbox& out) const;
   /// See Handover.
   bool hold(NodeId from, wire::PullReply& page, const port::View& view, port::Outbox& out);

@@ -15,15 +15,14 @@ Seen with_aliases(Seen dots) {
   return dots;
 }
 
-bool cover_aliased(Object& object, const Object& other) { return !cover_aliased(object, {}, other).empty(); }
+bool cover_aliased(Object& object, const Object& other) { return !cover_aliased_in_row(object, {}, other).empty(); }
 
-std::vector<Dot> cover_aliased(Object& stored, const Seen& seen, const Object& incoming) {
+std::vector<Dot> cover_aliased_in_row(Object& stored, const Seen& seen, const Object& incoming) {
   std::vector<Dot> deleted;
   for (const Sibling& sibling : incoming.siblings) {
+    if (sibling.tombstone || seen.contains(sibling.dot) || stored.context.covers(sibling.dot)) continue;
     const Dot alias = alias_of(sibling.dot);
-    const bool is_new = !sibling.tombstone && !seen.contains(sibling.dot) && !stored.context.covers(sibling.dot);
-    if (!is_new || !(seen.base().covers(alias) || stored.context.covers(alias)) || planted(Bug::aliases_ignored))
-      continue;
+    if (!(seen.base().covers(alias) || stored.context.covers(alias)) || planted(Bug::aliases_ignored)) continue;
     deleted.push_back(sibling.dot);
     stored.context.advance(sibling.dot);
   }

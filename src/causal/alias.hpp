@@ -25,6 +25,6 @@ inline bool has_dot_or_alias(const Seen& dots, Dot dot) { return dots.contains(d
 bool cover_aliased(Object& object, const Object& other);
 /// Does the same for the row of a replica with `seen`, and returns the dots. A dot that the replica has seen itself is
 /// left to the usual rules, because its row may be lost.
-std::vector<Dot> cover_aliased(Object& stored, const Seen& seen, const Object& incoming);
+std::vector<Dot> cover_aliased_in_row(Object& stored, const Seen& seen, const Object& incoming);
 
 }  // namespace starling::causal

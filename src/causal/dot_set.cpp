@@ -54,6 +54,13 @@ DotSet DotSet::without(const DotSet& other) const {
   return {0, std::move(rest)};
 }
 
+DotSet DotSet::filled() const {
+  if (base_ != 0 || above_.isEmpty()) return {max(), {}};
+  Bitmap all;
+  all.addRange(above_.minimum(), max() + 1);
+  return {0, std::move(all)};
+}
+
 bool DotSet::contains(std::uint64_t n) const {
   if (n <= base_) return n != 0;
   return n <= counter_max && above_.contains(static_cast<std::uint32_t>(n));

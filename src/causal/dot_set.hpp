@@ -19,6 +19,8 @@ class DotSet {
   void join(const DotSet& other);
   DotSet intersection(const DotSet& other) const;
   DotSet without(const DotSet& other) const;
+  /// Returns all counters from the lowest of the set to its highest.
+  DotSet filled() const;
   bool contains(std::uint64_t n) const;
   /// Every counter of `other` is here too.
   bool covers(const DotSet& other) const;

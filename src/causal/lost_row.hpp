@@ -1,8 +1,10 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "causal/object.hpp"
+#include "causal/seen.hpp"
 
 /// Tells a lost row from a delete.
 ///
@@ -13,6 +15,13 @@ namespace starling::causal {
 
 /// Returns whether join(x, y) has no sibling. Both must be filled.
 bool join_is_empty(const Object& x, const Object& y);
+
+/// Returns whether `incoming` has a sibling that is new to the stripped row of a replica with `seen`.
+inline bool brings_write(const Object& incoming, const Object& stored, const Seen& seen) {
+  return std::ranges::any_of(incoming.siblings, [&](const Sibling& one) {
+    return !seen.base().covers(one.dot) && !stored.context.covers(one.dot);
+  });
+}
 
 enum class JoinCheck : std::uint8_t {
   sound,      ///< join as usual

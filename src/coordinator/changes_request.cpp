@@ -17,6 +17,7 @@ Progress ChangesRequest::read_next(Step& step) {
   storage::ItemScan scan{.range = request().range, .names = found_.names, .pass = {.known = at.known}};
   if (!found_.names.empty()) return read_items(std::move(scan), request().names_only, step);
   scan.changed_since = at.covered;
+  scan.pass.unsettled = at.unsettled;
   scan.pass.continued = !at.reached.empty();
   if (scan.pass.continued) scan.range.keep_after(at.reached);
   if (!began_pass_ && !at.first_pass && at.history) scan.pass.until = at.passed;
@@ -71,12 +72,14 @@ Result<> ChangesRequest::check_position(const Survey& survey, const Step& step) 
   const WatchPosition::History now{
       ring.lineages().empty() ? LineageId{} : ring.lineages().back(),
       ring.policy().defaults_of(ring::split_item(request().range.collection)->bucket).replace, round().version};
+  const bool holds_unsettled = std::ranges::all_of(survey.pages, &storage::ScanAnswer::holds_unsettled);
   // A tombstone is reaped after all replicas have seen it, so any one that remembers it will do.
   const auto cause = at.check({.history = now,
                                .time = step.view.time.earliest,
                                .holds_known = survey.held.covers(at.known),
                                .heard_all = survey.replicas == round().asking.replicas().size(),
                                .lacks_deletes = std::ranges::all_of(survey.pages, &storage::ScanAnswer::lacks_deletes),
+                               .holds_unsettled = holds_unsettled,
                                .keeps_history = ring.policy().allows(ring::Feature::watch_histories)});
   if (cause) return std::unexpected(position_expired(*cause));
   return {};
@@ -113,6 +116,7 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
   at.covered = at.covered.intersection(joined.seen);
   if (!joined.complete_to.bytes.empty()) found_.reached = joined.complete_to.key();
   std::vector<port::ScanReply::Item> items;
+  std::vector<causal::Dot> unsettled;
   auto next = joined.rows.begin();
   for (const Bytes& name : found_.names) {
     if (!found_.reached.empty() && name > found_.reached) break;
@@ -125,12 +129,14 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
     storage::ScannedRow row = next != joined.rows.end() && next->key.key() == name
                                   ? std::move(*next++)
                                   : storage::ScannedRow{storage::item_key(request().range, name), joined.absent};
+    add_unshared(row.object, unsettled);
     auto item = show_row(row, request().names_only, step);
     if (!item) return give_up(std::move(item.error()), step);
     for (const causal::Sibling& sibling : row.object.siblings)
       if (joined.seen.contains(sibling.dot)) found_.seen.add(sibling.dot);  // perhaps written since the first round
     if (!item->deleted || !at.first_pass) budget_.spend(items.emplace_back(*std::move(item)));
   }
+  at.add_unsettled(unsettled);
   widen(step);
   return end_page(std::move(items), step);
 }

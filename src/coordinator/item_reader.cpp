@@ -33,7 +33,10 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
   ensure(!pages.empty() && pages.size() <= round().places.size(), "each page has its replica");
   const storage::Scan& scan = round().scan;
   const bool only_repairs = !std::exchange(unrepaired_, {}).empty();
-  for (const ring::Key& key : disputed_keys(pages, ring::holds_plain_values, round().order())) {
+  const std::set<ring::Key> disputed = disputed_keys(pages, ring::holds_plain_values, round().order());
+  if (!only_repairs && step.view.ring.policy().sites.has_other_site())
+    unshared_ = unshared_values(pages, disputed, round().order());
+  for (const ring::Key& key : disputed) {
     if (!scan.names_only)
       repair(key, pages, step);
     else if (scan.items)
@@ -48,6 +51,11 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
   }
   std::ranges::sort(unrepaired_);
   return Progress::next_stage;
+}
+
+void ItemReader::add_unshared(const causal::Object& row, std::vector<causal::Dot>& dots) const {
+  for (const causal::Sibling& sibling : row.siblings)
+    if (std::ranges::binary_search(unshared_, sibling.dot)) dots.push_back(sibling.dot);
 }
 
 Progress ItemReader::on_registers(std::vector<storage::ScanAnswer> pages, Step& step) {

@@ -31,6 +31,8 @@ class ItemReader : public PageReader {
   /// Has later rounds read more rows, so that a run of deleted items takes few round trips.
   void widen(const Step& step) { rows_per_round_ = std::min(4 * rows_per_round_, step.config.scan_rows_max); }
   Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
+  /// Appends the dots of those values of a joined row that one of the replicas lacks, if the cluster is linked.
+  void add_unshared(const causal::Object& row, std::vector<causal::Dot>& dots) const;
 
   PageBudget budget_;
 
@@ -50,9 +52,10 @@ class ItemReader : public PageReader {
   void repair(const ring::Key& key, const std::vector<storage::ScanAnswer>& pages, Step& step) const;
 
   std::uint32_t rows_per_round_;
-  std::vector<Bytes> unrepaired_;  ///< the sort keys for that further round
-  storage::ScanAnswer joined_;     ///< waits for it
-  std::vector<Dispute> disputes_;  ///< the last is the first row, and is being read
+  std::vector<Bytes> unrepaired_;      ///< the sort keys for that further round
+  storage::ScanAnswer joined_;         ///< waits for it
+  std::vector<causal::Dot> unshared_;  ///< ascending; see add_unshared()
+  std::vector<Dispute> disputes_;      ///< the last is the first row, and is being read
 };
 
 }  // namespace starling::coordinator

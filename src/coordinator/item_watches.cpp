@@ -104,6 +104,7 @@ void ItemWatches::join_idle_group(const Key& key, Instant now) {
     // item twice, but misses neither an item nor a rollback.
     shared.covered = shared.covered.intersection(own->state.position.covered);
     shared.add_known(own->state.position.known);
+    shared.unsettled.join(own->state.position.unsettled);
     if (shared.missing_since.unix_ms == 0) shared.missing_since = own->state.position.missing_since;
     idle->state.request.position = own->state.request.position;
   }

@@ -71,6 +71,7 @@ Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
   if (!seen) return std::unexpected(std::move(seen.error()));
   page.seen = *std::move(seen);
   page.lacks_deletes = reply.lacks_deletes;
+  page.holds_unsettled = reply.holds_unsettled;
   if (reply.complete_to.empty()) return page;
   auto complete_to = ring::Key::from_bytes(reply.complete_to);
   if (!complete_to) return std::unexpected(std::move(complete_to.error()));
@@ -176,6 +177,18 @@ std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages,
       if (causal::digest(row.object) != causal::digest(next)) disputed.insert(row.key);
     }
   return disputed;
+}
+
+std::vector<causal::Dot> unshared_values(const std::vector<storage::ScanAnswer>& pages, const std::set<ring::Key>& keys,
+                                         RowOrder before) {
+  std::vector<causal::Dot> dots;
+  for (const ring::Key& key : keys)
+    for (const storage::ScanAnswer& page : pages)
+      for (const causal::Dot dot : causal::live_dots(state_in(page, key, before)))
+        if (std::ranges::any_of(pages, [&](const auto& other) { return !state_in(other, key, before).find(dot); }))
+          dots.push_back(dot);
+  std::ranges::sort(dots);
+  return dots;
 }
 
 }  // namespace starling::coordinator

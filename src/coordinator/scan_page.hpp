@@ -50,5 +50,8 @@ const causal::Object& state_in(const storage::ScanAnswer& page, const ring::Key&
 /// Returns the keys of some kinds whose values are not the same in all pages, as far as all of them speak.
 std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages, bool (*is_wanted)(ring::KeyKind),
                                   RowOrder before = {});
+/// Returns the ascending dots of these keys' values that only some of the pages have.
+std::vector<causal::Dot> unshared_values(const std::vector<storage::ScanAnswer>& pages, const std::set<ring::Key>& keys,
+                                         RowOrder before);
 
 }  // namespace starling::coordinator

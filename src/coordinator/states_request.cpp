@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "atomic/register.hpp"
 #include "base/ensure.hpp"
 #include "causal/visibility.hpp"
 
@@ -25,6 +26,14 @@ Result<port::KeyState> show_state(storage::ScannedRow row, bool names_only, cons
                         .has_conflict = has_conflict};
 }
 
+std::uint64_t highest_version(const storage::ScanAnswer& page) {
+  std::uint64_t highest = 0;
+  for (const auto& [key, row] : page.rows)
+    for (const causal::Sibling& proposal : row.siblings)
+      if (ring::is_register(key.kind) && !proposal.tombstone) highest = std::max(highest, atomic::version_of(proposal));
+  return highest;
+}
+
 }  // namespace
 
 Progress StatesRequest::read_next(Step& step) {
@@ -42,8 +51,14 @@ Progress StatesRequest::read_next(Step& step) {
   return begin_round(std::move(scan), Method::confirm, step, request_->replicas);
 }
 
+Progress StatesRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
+  if (step.view.ring.policy().sites.has_other_site())
+    for (const storage::ScanAnswer& page : pages) version_max_ = std::max(version_max_, highest_version(page));
+  return ItemReader::on_pages(std::move(pages), step);
+}
+
 Progress StatesRequest::on_items(storage::ScanAnswer joined, Step& step) {
-  port::StatesReply reply{.base = joined.absent.context};
+  port::StatesReply reply{.base = joined.absent.context, .version_max = version_max_};
   for (const std::uint32_t place : round().places) reply.replicas.push_back(round().asking.replicas()[place]);
   auto next = joined.rows.begin();
   for (const ring::Key& key : request_->keys) {
@@ -56,6 +71,7 @@ Progress StatesRequest::on_items(storage::ScanAnswer joined, Step& step) {
         next != joined.rows.end() && next->key == key ? std::move(*next++) : storage::ScannedRow{key, joined.absent};
     for (const causal::Sibling& sibling : row.object.siblings)
       if (sibling.dot.n != 0) reply.dots.push_back(sibling.dot);  // set_chosen() makes a sibling without one
+    add_unshared(row.object, reply.unsettled);
     auto state = show_state(std::move(row), request_->names_only, step);
     if (!state) return give_up(std::move(state.error()), step);
     reply.states.push_back(*std::move(state));

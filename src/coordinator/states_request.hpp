@@ -14,11 +14,13 @@ class StatesRequest final : public ItemReader {
 
  private:
   Progress read_next(Step& step) override;
+  Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
   Progress on_items(storage::ScanAnswer joined, Step& step) override;
   Progress give_up(Error error, Step& step) override { return fail_page(client_, std::move(error), step); }
 
   port::ClientToken client_;
   Boxed<port::StatesRequest> request_;
+  std::uint64_t version_max_{};
 };
 
 }  // namespace starling::coordinator

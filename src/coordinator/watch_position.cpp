@@ -30,6 +30,7 @@ std::optional<std::string_view> WatchPosition::check(const Findings& found) {
   const History& now = found.history;
   const History before = history.value_or(History{now.lineage, now.latest_wins});
   if (found.holds_known && found.keeps_history) history = now;
+  if (found.holds_unsettled) unsettled = {};
   if (is_new() || planted(Bug::position_never_expires)) return std::nullopt;
 
   if (before.lineage != now.lineage) return "the cluster was recovered, or members were removed by force";
@@ -51,6 +52,14 @@ std::optional<std::string_view> WatchPosition::check(const Findings& found) {
 }
 
 void WatchPosition::add_known(const causal::Seen& dots) { join_without_references(known, dots); }
+
+void WatchPosition::add_unsettled(const std::vector<causal::Dot>& dots) {
+  // Beside a replica that is far behind, the set would grow with each page. Further dots only make an expiry likelier.
+  constexpr std::size_t gaps_max = 512;
+  for (const causal::Dot dot : dots) unsettled.add(dot);
+  for (const auto& [actor, counters] : unsettled.actors())
+    if (counters.gaps().count > gaps_max) unsettled.join(actor, counters.filled());
+}
 
 void WatchPosition::advance(BytesView sort_key, const causal::Seen& delivered) {
   // A dot may belong to an item of any page, so it has passed only if the replicas of every page had seen it.
@@ -75,6 +84,7 @@ void write_position(ByteWriter& out, const WatchPosition& position) {
     out.sized_bytes(causal::encode(position.covered.covers(position.known) ? causal::Seen() : position.known));
     out.byte(position.is_behind ? 1 : 0);
     out.varint(position.missing_since.unix_ms);
+    if (!position.unsettled.empty()) out.sized_bytes(causal::encode(position.unsettled));
   }
 }
 
@@ -91,8 +101,10 @@ std::optional<WatchPosition> read_position(BytesView bytes) {
     auto known = causal::decode_seen(in.sized_bytes());
     position.is_behind = in.byte() != 0;
     position.missing_since = {in.varint()};
-    if (!known || !in.finished()) return std::nullopt;
+    auto unsettled = in.finished() ? causal::Seen() : causal::decode_seen(in.sized_bytes());
+    if (!known || !unsettled || !in.finished()) return std::nullopt;
     position.known = *std::move(known);
+    position.unsettled = *std::move(unsettled);
   }
   position.add_known(position.covered);
   position.add_known(position.passed);

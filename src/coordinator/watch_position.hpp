@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "base/byte_stream.hpp"
 #include "base/error.hpp"
@@ -35,6 +36,9 @@ struct WatchPosition {
   causal::Seen known{};      ///< all that the consumer may have heard of. If one is lost, its copy may be wrong
   bool is_behind{};          ///< the consumer was told of more, and waits to hear that it has caught up
   WallTime missing_since{};  ///< no read has found all of `known` since then; 0: the last one has
+  /// In a linked cluster, the delivered values that one of the replicas read has lacked, until a later read finds them
+  /// at all of its replicas. If their only replica is lost, a resync can delete them without leaving a tombstone.
+  causal::Seen unsettled{};
 
   /// What the replicas have answered to a search for changes.
   struct Findings {
@@ -43,6 +47,7 @@ struct WatchPosition {
     bool holds_known{};         ///< together they have all of `known`
     bool heard_all{};           ///< every replica has answered
     bool lacks_deletes{};       ///< none of those that are read can name all deletes outside `covered`
+    bool holds_unsettled{};     ///< each of those has all of `unsettled`
     bool keeps_history = true;  ///< false while positions must have the form of 0.5.0
   };
 
@@ -50,6 +55,7 @@ struct WatchPosition {
   /// Returns the cause if the consumer's copy can no longer be brought up to date. Records the present history.
   std::optional<std::string_view> check(const Findings& found);
   void add_known(const causal::Seen& dots);
+  void add_unsettled(const std::vector<causal::Dot>& dots);
   /// Records a page that has delivered these dots, up to a sort key. An empty one ends the pass.
   void advance(BytesView sort_key, const causal::Seen& delivered);
   friend bool operator==(const WatchPosition&, const WatchPosition&) = default;

@@ -150,7 +150,7 @@ struct Cluster {
   health::EventWatch events;
 
   feed::Feed feed{{boot.node, boot.nonce}, recovering.partitions(), reaches};
-  feed::changes::Service change_feed{feed, record.secret};
+  feed::changes::Service change_feed{feed, record.secret, [this] { return atomic.highest_round(); }};
   sites::Sites sites{feed, boot.nonce};
 
   admin::TokenUses token_uses{boot, tickets};

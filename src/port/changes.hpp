@@ -62,6 +62,9 @@ struct StatesReply {
   std::vector<NodeId> replicas{};   ///< have been read
   causal::VersionVector base{};     ///< they have seen at least these dots
   std::vector<causal::Dot> dots{};  ///< of the siblings in these states
+  // These two are set only in a linked cluster.
+  std::vector<causal::Dot> unsettled{};  ///< of the plain values in these states that one of the replicas lacks
+  std::uint64_t version_max{};           ///< of the registers that were read, including the deleted ones
 };
 
 }  // namespace starling::port

@@ -66,6 +66,7 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   reply.absent = causal::encode(page.absent);
   reply.verified = page.verified;
   reply.lacks_deletes = page.lacks_deletes;
+  reply.holds_unsettled = page.holds_unsettled;
   reply.summary = std::move(page.summary);
   reply.confirmed = std::move(page.confirmed);
   if (!page.seen.actors().empty()) reply.seen = causal::encode(page.seen);

@@ -8,7 +8,7 @@
 #include "base/hash.hpp"
 #include "format/key.hpp"
 
-// The default home, and up to the end each bucket's name and home. A home: term, site, moving.
+// The default home, the version floor, and up to the end each bucket's name and home. A home: term, site, moving.
 namespace starling::ring {
 
 namespace {
@@ -47,7 +47,7 @@ std::uint64_t Homes::highest_term() const {
 }
 
 Homes merged(const Homes& a, const Homes& b) {
-  Homes result{std::max(a.others, b.others)};
+  Homes result{.others = std::max(a.others, b.others), .version_floor = std::max(a.version_floor, b.version_floor)};
   for (const Homes* one : {&a, &b})
     for (const auto& [bucket, home] : one->buckets) result.set(bucket, std::max(a.of(bucket), b.of(bucket)));
   return result;
@@ -55,7 +55,8 @@ Homes merged(const Homes& a, const Homes& b) {
 
 Homes detached(const Homes& homes, ClusterId self) {
   const bool takes_over = !homes.others.is_open_at(self) || !homes.buckets.empty();
-  return {{.term = std::min(homes.highest_term() + (takes_over ? 1 : 0), home_term_max)}};
+  return {.others = {.term = std::min(homes.highest_term() + (takes_over ? 1 : 0), home_term_max)},
+          .version_floor = homes.version_floor};
 }
 
 Result<Homes> apply(const Homes& homes, const HomesChange& change) {
@@ -73,6 +74,7 @@ Result<> check_homes(const Homes& homes) {
                                                 buckets_with_homes_max));
   if (homes.highest_term() > home_term_max)
     return fail(ErrorCode::invalid, fmt::format("homes can move at most {} times", home_term_max));
+  if (homes.version_floor > version_floor_max) return fail(ErrorCode::invalid, "the homes' version floor is too high");
   bool is_sound = homes.is_shared() ? is_agreed(homes.others) : homes.buckets.empty() && !homes.others.moving;
   for (const auto& [bucket, home] : homes.buckets) {
     if (auto key = Key::make_atomic(bucket, "any"); !key) return std::unexpected(std::move(key.error()));
@@ -83,10 +85,11 @@ Result<> check_homes(const Homes& homes) {
 }
 
 Bytes encode(const Homes& homes) {
-  std::size_t size = home_bytes_max;
+  std::size_t size = home_bytes_max + varint_bytes_max;
   for (const auto& [bucket, home] : homes.buckets) size += varint_bytes_max + bucket.size() + home_bytes_max;
   ByteWriter out(size);
   write_home(out, homes.others);
+  out.varint(homes.version_floor);
   for (const auto& [bucket, home] : homes.buckets) {
     out.sized_bytes(bucket);
     write_home(out, home);
@@ -96,7 +99,7 @@ Bytes encode(const Homes& homes) {
 
 Result<Homes> decode_homes(BytesView bytes) {
   ByteReader in(bytes);
-  Homes homes{read_home(in)};
+  Homes homes{.others = read_home(in), .version_floor = in.varint()};
   while (!in.finished() && !in.failed() && homes.buckets.size() < buckets_with_homes_max) {
     const BytesView bucket = in.sized_bytes();
     homes.buckets.emplace(bucket, read_home(in));

@@ -16,6 +16,7 @@ namespace starling::ring {
 inline constexpr std::size_t buckets_with_homes_max = 1000;
 /// Each term raises the versions of atomic keys, which must stay below 2^53.
 inline constexpr std::uint64_t home_term_max = 1'000'000;
+inline constexpr std::uint64_t version_floor_max = std::uint64_t{3} << 51;
 
 /// One site's claim to a bucket. Of two claims, the greater holds.
 struct Home {
@@ -34,6 +35,8 @@ struct Home {
 struct Homes {
   Home others{};                                 ///< of the buckets without an entry
   std::map<Bytes, Home, std::less<>> buckets{};  ///< none equals `others`
+  /// New versions exceed this. It is the highest that a former home is known to have given a key.
+  std::uint64_t version_floor{};
 
   const Home& of(BytesView bucket) const {
     const auto found = buckets.find(bucket);
@@ -47,7 +50,8 @@ struct Homes {
   friend bool operator==(const Homes&, const Homes&) = default;
 };
 
-/// Returns the greater claim for each bucket. Sites that merge each other's homes in any order end up equal.
+/// Returns the greater claim for each bucket, and the higher floor. Sites that merge each other's homes in any order
+/// end up equal.
 Homes merged(const Homes& a, const Homes& b);
 /// Returns the homes of the cluster `self` once it has no other site: it writes every bucket, and versions still grow.
 Homes detached(const Homes& homes, ClusterId self);

@@ -170,6 +170,7 @@ struct ScanAnswer {
   std::vector<std::uint32_t> confirmed{};
   causal::Seen seen{};  ///< of the partition, abbreviated, if ItemScan::reports_seen()
   bool lacks_deletes{};  ///< items may have been deleted since ItemScan::changed_since that it cannot name
+  bool holds_unsettled{};  ///< it has received all of WatchPass::unsettled, or the writes that have replaced them
   Boxed<format::ItemPage> packed{};  ///< in place of `rows`, see ItemScan::packs; their context is that of `absent`
 };
 

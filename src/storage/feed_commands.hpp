@@ -69,6 +69,7 @@ struct FindChanged {
     causal::Seen since;         ///< may be abbreviated
     causal::Seen known{};       ///< the answer's `seen` abbreviates none of these, nor of `since`
     std::uint32_t names_max{};  ///< 0: asks only for `seen`
+    causal::Seen unsettled{};   ///< as in WatchPass
   };
   std::vector<Partition> partitions;
   bool registers_only{};
@@ -80,6 +81,7 @@ struct ChangedKeys {
   ring::Key complete_to{};        ///< empty bytes: to the end
   causal::Seen seen{};            ///< abbreviated
   bool lacks_deletes{};           ///< deletes outside `since` may be reaped, so that their keys cannot be named
+  bool holds_unsettled{};         ///< as in ScanAnswer
 };
 struct FindChangedAnswer {
   /// For the first partitions, at least one. After some walks the command ends, so that requests can pass.

@@ -20,8 +20,9 @@ std::optional<WatchPass> decode_watch_pass(BytesView bytes) {
   const bool continued = in.byte() != 0;
   auto until = causal::decode_seen(in.sized_bytes());
   auto known = causal::decode_seen(in.sized_bytes());
-  if (!until || !known || !in.finished()) return std::nullopt;
-  return WatchPass{continued, *std::move(until), *std::move(known)};
+  auto unsettled = causal::decode_seen(in.sized_bytes());
+  if (!until || !known || !unsettled || !in.finished()) return std::nullopt;
+  return WatchPass{continued, *std::move(until), *std::move(known), *std::move(unsettled)};
 }
 
 }  // namespace
@@ -57,6 +58,7 @@ Bytes encode(const WatchPass& pass) {
   out.byte(pass.continued ? 1 : 0);
   out.sized_bytes(causal::encode(pass.until));
   out.sized_bytes(causal::encode(pass.known));
+  out.sized_bytes(causal::encode(pass.unsettled));
   return std::move(out).take();
 }
 

@@ -14,6 +14,8 @@ struct WatchPass {
   bool continued{};      ///< the range is only the rest of the watch's, so the scan does not subscribe
   causal::Seen until{};  ///< unless empty, the changes with other dots may be left to the next pass
   causal::Seen known{};  ///< ScanAnswer::seen abbreviates none of these
+  /// Delivered values that some replica has lacked. One that a resync has skipped counts as a reaped delete.
+  causal::Seen unsettled{};
   friend bool operator==(const WatchPass&, const WatchPass&) = default;
 };
 

@@ -11,7 +11,8 @@ namespace {
 
 /// In the order of their encoding.
 constexpr std::array reaped_bounds{&ReapedDots::items,    &ReapedDots::plain,     &ReapedDots::registers,
-                                   &ReapedDots::internal, &ReapedDots::for_sites, &ReapedDots::imported};
+                                   &ReapedDots::internal, &ReapedDots::for_sites, &ReapedDots::imported,
+                                   &ReapedDots::resynced};
 
 causal::VersionVector higher_of(causal::VersionVector one, const causal::VersionVector& other) {
   one.join(other);

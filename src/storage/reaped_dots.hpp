@@ -18,6 +18,8 @@ struct ReapedDots {
   /// Plain deletes that only another site can miss. Here they have left a row, or had no value to remove.
   causal::VersionVector for_sites{};
   causal::VersionVector imported{};  ///< has an entry for each foreign actor of which an offer has brought dots
+  /// The dots that resyncs have brought. One may name a deleted value that only a lost replica, and a reader, had.
+  causal::VersionVector resynced{};
 
   /// Returns the bounds for a `seen` of which any tombstone may have been reaped.
   static ReapedDots all_of(const causal::Seen& seen);

@@ -108,9 +108,10 @@ class Shard {
     RecentChanges recent{};
     std::uint64_t missed_deletes{};  ///< how often it has adopted dots of items whose tombstones may be reaped
     causal::WaitingOffers offers{};
-    /// The dots for which it has refused an offer. If the other replicas adopt that, no tombstone comes for such a
-    /// value, so this replica adds one for its watches and feed readers.
+    /// Its dots that the other replicas' resync has not compared, as a refused offer or a pull shows. No tombstone
+    /// comes for such a value, so this replica adds one for its watches and feed readers.
     causal::Seen uncompared{};
+    causal::Seen before_resync{};  ///< dots within ReapedDots::resynced that certainly came in another way
     causal::Dot last_drop{};  ///< the last that issue_for_drop() has issued in this process
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
@@ -223,6 +224,10 @@ class Shard {
   };
   /// Makes the row cover the incoming values that its aliases delete, and returns what the join may remove.
   Removals prepare_linked_join(PartitionId partition, causal::Object& stored, const causal::Object& incoming);
+  /// Makes what the join has removed visible to the readers. `dropped`: it has dropped a retried write's attempt.
+  /// Returns whether a value has certainly been deleted.
+  bool report_removals(PartitionId partition, ring::KeyKind kind, const Removals& removals, bool dropped,
+                       causal::Object& filled);
   causal::Dot issue_for_drop(PartitionId partition, const causal::VersionVector& context);
   /// Adds a tombstone to a row from which a merge has dropped a value, so that the links carry the row.
   void mark_drop(PartitionId partition, causal::Object& filled);
@@ -230,6 +235,15 @@ class Shard {
   void note_unexplained_removal(PartitionId partition, ring::KeyKind kind);
   /// Adds a dot that no row has to `seen`, as that of a reaped tombstone. `bounds` say which readers it concerns.
   void adopt_reaped_delete(PartitionId partition, causal::Dot dot, const ReapedDots& bounds);
+  /// Raises bounds that may include ReapedDots::resynced. Call it before their dots are adopted.
+  void raise_reaped(PartitionId partition, const ReapedDots& bounds);
+  enum class Arrival : std::uint8_t {
+    pending,   ///< this replica has not seen all of the values
+    complete,  ///< a delete of any of them leaves a tombstone here
+    skipped,   ///< a resync may have adopted one's dot, although the value was deleted before it came here
+  };
+  /// Tells how far values that a reader has got from another replica have reached this one.
+  Arrival arrival_of(PartitionId partition, const causal::Seen& values);
   /// Sets `site_` and `other_sites_` from an encoded ring.
   void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.

@@ -71,7 +71,7 @@ Shard::Outcome<Answer> Shard::execute(const FindChanged& find) {
   const std::uint64_t now_ms = replaced_.now_ms();
   ChangeSearch search(*engine_, changes_, now_ms);
   FindChangedAnswer answer;
-  for (const auto& [keys, abbreviated, known, names_max] : find.partitions) {
+  for (const auto& [keys, abbreviated, known, names_max, unsettled] : find.partitions) {
     if (search.has_walked_enough()) break;
     if (auto may = may_be_read(keys.partition); !may) {
       answer.partitions.emplace_back(std::unexpected(std::move(may.error())));
@@ -87,6 +87,9 @@ Shard::Outcome<Answer> Shard::execute(const FindChanged& find) {
     Result<ChangedKeys>& changed = answer.partitions.emplace_back(*std::move(found));
     slot(keys.partition).damaged |= !changed;
     if (!changed) continue;
+    const Arrival arrival = arrival_of(keys.partition, unsettled);
+    changed->lacks_deletes |= arrival == Arrival::skipped;
+    changed->holds_unsettled = arrival == Arrival::complete;
     changed->seen = causal::abbreviate(seen, position_gaps_max);
     if (changed->seen == seen) continue;
     changed->seen.join(seen.intersection(abbreviated));

@@ -25,6 +25,9 @@ Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen&
   ItemChanges::Found found =
       item_changes_.find(range, wanted, limit, {seen, slot.life + slot.missed_deletes}, replaced_.now_ms());
   answer.lacks_deletes = !found.has_all_deletes && !wanted.since.covers(seen, reaped_.of(scan.partition).items);
+  const Arrival arrival = arrival_of(scan.partition, scan.items->pass.unsettled);
+  answer.lacks_deletes |= arrival == Arrival::skipped;
+  answer.holds_unsettled = arrival == Arrival::complete;
 
   if (found.walk && (found.names.size() < limit || found.walk->range.start <= *found.names.rbegin())) {
     ItemChanges::Walk& walk = *found.walk;

@@ -10,6 +10,7 @@
 #include "base/printable.hpp"
 #include "causal/alias.hpp"
 #include "causal/codec.hpp"
+#include "causal/lost_row.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
 #include "causal/visibility.hpp"
@@ -58,11 +59,10 @@ std::vector<causal::Dot> stray_attempts(const causal::Object& stored, const caus
 
 /// Returns whether the join takes a value from the row, and brings no write that could have replaced it.
 bool removes_without_write(const causal::Object& stored, const causal::Object& incoming, const causal::Seen& seen) {
-  const auto is_new = [&](const auto& one) { return !seen.base().covers(one.dot) && !stored.context.covers(one.dot); };
   const auto goes = [&](const causal::Sibling& old) {
     return causal::is_value(old) && incoming.context.covers(old.dot) && incoming.find(old.dot) == nullptr;
   };
-  return std::ranges::none_of(incoming.siblings, is_new) && std::ranges::any_of(stored.siblings, goes);
+  return !causal::brings_write(incoming, stored, seen) && std::ranges::any_of(stored.siblings, goes);
 }
 
 }  // namespace
@@ -142,6 +142,22 @@ void Shard::note_lost_writes(PartitionId partition, const causal::Seen& unclaime
   adopt_reaped_delete(partition, loss, {.items = bound, .registers = bound});
 }
 
+void Shard::raise_reaped(PartitionId partition, const ReapedDots& bounds) {
+  Slot& slot = this->slot(partition);
+  const causal::Seen& seen = slot.state.seen();
+  const causal::VersionVector& resynced = reaped_.of(partition).resynced;
+  if (!resynced.covers(bounds.resynced)) slot.before_resync.join(seen.without(seen.up_to(resynced)));
+  reaped_.raise(partition, bounds);
+}
+
+Shard::Arrival Shard::arrival_of(PartitionId partition, const causal::Seen& values) {
+  if (values.empty()) return Arrival::complete;
+  const Slot& slot = this->slot(partition);
+  const causal::Seen held = causal::with_aliases(values).intersection(slot.state.seen());
+  if (!slot.before_resync.covers(held, reaped_.of(partition).resynced)) return Arrival::skipped;
+  return held.covers(values) ? Arrival::complete : Arrival::pending;
+}
+
 /// The partition stays verified: it has applied every delete among these dots, or a comparison's tombstone for it.
 void Shard::adopt_met_offers(PartitionId partition) {
   Slot& slot = this->slot(partition);
@@ -149,7 +165,10 @@ void Shard::adopt_met_offers(PartitionId partition) {
     ensure(!slot.going, "a partition that is being dropped adopts nothing");
     const causal::Seen gained = offer->seen.without(slot.state.seen());
     reaped_.raise(partition, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site_))));
-    if (offer->compared) changes_.forget(partition);
+    if (offer->compared) {
+      raise_reaped(partition, {.resynced = gained.maxima()});
+      changes_.forget(partition);
+    }
     if (planted(Bug::offer_unverifies)) verification_.invalidate(partition);
     adopt(partition, offer->seen);
   }
@@ -159,13 +178,23 @@ Shard::Removals Shard::prepare_linked_join(PartitionId partition, causal::Object
                                            const causal::Object& incoming) {
   const Slot& slot = this->slot(partition);
   const causal::Seen& seen = slot.state.seen();
-  Removals removals{.need_tombstone = causal::cover_aliased(stored, seen, incoming)};
+  Removals removals{.need_tombstone = causal::cover_aliased_in_row(stored, seen, incoming)};
   std::ranges::copy(stray_attempts(stored, incoming, seen), std::back_inserter(removals.need_tombstone));
   if (!slot.uncompared.empty())
     for (const causal::Dot dot : causal::live_dots(stored))
       if (causal::has_dot_or_alias(slot.uncompared, dot)) removals.need_tombstone.push_back(dot);
   removals.is_unexplained = removes_without_write(stored, incoming, seen);
   return removals;
+}
+
+bool Shard::report_removals(PartitionId partition, ring::KeyKind kind, const Removals& removals, bool dropped,
+                            causal::Object& filled) {
+  dropped |= std::ranges::any_of(removals.need_tombstone, [&](causal::Dot dot) { return !filled.find(dot); });
+  if (dropped || (removals.is_unexplained && !filled.siblings.empty()))
+    mark_drop(partition, filled);
+  else if (removals.is_unexplained)
+    note_unexplained_removal(partition, kind);
+  return dropped;
 }
 
 /// Merges also run before the peers have confirmed the partition's actor, so these dots have an actor of their own.

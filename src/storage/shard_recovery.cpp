@@ -135,8 +135,7 @@ Result<> Shard::drop_replaced(PartitionId partition, const Inventory& inventory)
 Result<std::optional<MergeAnswer>> Shard::guard_row(const Place& place, const causal::Object& stored,
                                                     const causal::Object& object, Incoming incoming) {
   const causal::Seen& seen = slot(place.partition).state.seen();
-  const auto is_new = [&](const auto& one) { return !seen.base().covers(one.dot) && !stored.context.covers(one.dot); };
-  if (std::ranges::any_of(object.siblings, is_new)) return std::nullopt;  // the common case, without a copy
+  if (causal::brings_write(object, stored, seen)) return std::nullopt;  // the common case, without a copy
   causal::Object ours = causal::fill(stored, seen);
   const auto show_ours = [&] {
     return Merge{.partition = place.partition, .key = place.key, .object = causal::encode(ours), .authoritative = true};

@@ -8,6 +8,7 @@
 #include "base/request_name.hpp"
 #include "causal/alias.hpp"
 #include "causal/codec.hpp"
+#include "causal/lost_row.hpp"
 #include "causal/retry.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
@@ -77,11 +78,10 @@ bool replaces_all(const Put& put, const causal::Object& stored) {
 
 /// Returns whether no stored value outlives the join. With a new sibling, guard_row() has no use for them either.
 bool replaces_all(const causal::Object& incoming, const causal::Object& stored, const causal::Seen& seen) {
-  const auto is_new = [&](const auto& one) { return !seen.base().covers(one.dot) && !stored.context.covers(one.dot); };
   const auto goes = [&](const causal::Sibling& old) {
     return old.tombstone || (incoming.context.covers(old.dot) && incoming.find(old.dot) == nullptr);
   };
-  return std::ranges::any_of(incoming.siblings, is_new) && std::ranges::all_of(stored.siblings, goes);
+  return causal::brings_write(incoming, stored, seen) && std::ranges::all_of(stored.siblings, goes);
 }
 
 /// Returns the bounds for the tombstones that a merge drops, in case the sender has reaped them rather than replaced
@@ -136,7 +136,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
       stored.siblings.erase(earlier);
   }
   if (!put.base.empty()) {
-    if (site_ && ring::holds_plain_values(put.key.kind)) causal::cover_aliased(stored, state.seen(), base);
+    if (site_ && ring::holds_plain_values(put.key.kind)) causal::cover_aliased_in_row(stored, state.seen(), base);
     stored = causal::apply_merge(state, std::move(stored), std::move(base)).filled;
   }
   causal::PutOutcome outcome;
@@ -224,7 +224,7 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
     return std::unexpected(fetched.error());
   const auto there = may_be_there(page.rows);
   if (!there) return std::unexpected(there.error());
-  if (page.reaped) reaped_.raise(page.partition, *page.reaped);
+  if (page.reaped) raise_reaped(page.partition, *page.reaped);
   std::optional<Error> passed_over;
   Done done;
   for (std::size_t i = 0; i < page.rows.size(); ++i) {
@@ -320,16 +320,12 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   if (std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone))
     reaped_.raise(partition,
                   deletes_at_risk(key.kind, stored, object, reaped_.of(partition), incoming != Incoming::of_many));
-  const Removals removals = crosses ? prepare_linked_join(partition, stored, object) : Removals();
+  Removals removals = crosses ? prepare_linked_join(partition, stored, object) : Removals();
+  removals.is_unexplained |= removes_by_alias;
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
-  dropped |= std::ranges::any_of(removals.need_tombstone, [&](causal::Dot dot) { return !outcome.filled.find(dot); });
-  const bool is_unexplained = removes_by_alias || removals.is_unexplained;
-  if (crosses && (dropped || (is_unexplained && !outcome.filled.siblings.empty())))
-    mark_drop(partition, outcome.filled);
-  else if (is_unexplained)
-    note_unexplained_removal(partition, key.kind);
+  if (crosses) dropped = report_removals(partition, key.kind, removals, dropped, outcome.filled);
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
                      .confirms_deadlines = confirms_deadlines};

@@ -51,7 +51,7 @@ struct AtomicOperation {
   bool wants_receipts{};  ///< get: fills AtomicResult::receipts
   Bytes receipts{};       ///< put: those that a backup has saved, to be added to the key's
   ValueType type{};       ///< put
-  std::uint64_t home{};   ///< copy: ring::Home::stamp() of its source
+  std::uint64_t home{};   ///< copy: ring::Home::stamp() of its source. It never goes to another node
 
   bool removes() const { return kind == Kind::remove || (kind == Kind::copy && version_min == 0); }
   bool may_write() const { return kind != Kind::get && kind != Kind::query && kind != Kind::prepare; }

@@ -53,6 +53,8 @@ struct SiteChangesReply {
   std::vector<PartitionChanges> partitions;  ///< leaves out those that are unchanged and not behind
   std::uint64_t time_ms{};                   ///< had certainly passed at the source before it read these states
   Epoch epoch{};  ///< of the answering node then; a majority was searched under this ring or a later one
+  /// Bounds the versions of the registers that these positions have passed, including the deleted ones.
+  std::uint64_t version_max{};
 };
 /// Reads the changes of some partitions. Earlier ones have priority if the reply cannot hold all.
 struct SiteChanges {
@@ -71,6 +73,7 @@ struct NameSearch {
   causal::Seen known{};  ///< FoundNames::seen abbreviates none of these, nor of `since`
   Bytes after{};
   std::uint32_t names_max{};  ///< 0: asks only for `seen`
+  causal::Seen unsettled{};   ///< as in storage::WatchPass
 };
 
 struct FoundNames {
@@ -79,11 +82,13 @@ struct FoundNames {
   Bytes complete_to{};        ///< empty: the search has reached the end of the partition
   causal::Seen seen{};        ///< abbreviated
   bool lacks_deletes{};       ///< it may have reaped deletes outside `since` that it cannot name
+  bool holds_unsettled{};     ///< as in storage::ScanAnswer
 };
 
 struct FindNamesReply {
   std::vector<FoundNames> partitions;  ///< for the first searches, at least one; the others are postponed
   std::uint64_t write_stamp{};         ///< from before the searches
+  std::uint64_t highest_round{};       ///< from after them; it bounds the versions of the registers that were swept
 };
 /// Sent between the members of one cluster.
 struct FindNames {

@@ -104,7 +104,7 @@ auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
 auto fields(Of<ScanReply> auto& m) {
   return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified), since(5, m.summary),
-              since(5, m.confirmed), since(5, m.seen), since(6, m.lacks_deletes));
+              since(5, m.confirmed), since(5, m.seen), since(6, m.lacks_deletes), since(6, m.holds_unsettled));
 }
 constexpr MessageKind kind(Type<ItemsChanged>) { return {67, "items_changed", 5}; }
 auto fields(Of<ItemsChanged> auto& m) { return list(m.collection, since(6, m.range)); }
@@ -303,7 +303,7 @@ auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.c
 auto fields(Of<AtomicOperation> auto& m) {
   return list(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id, m.expires,
               m.retry_age_ms, since(5, m.session), since(5, m.sequence), since(5, m.queue_ms), since(5, m.if_value),
-              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type), since(6, m.home));
+              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type));
 }
 auto fields(Of<AtomicResult> auto& m) {
   return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts), since(5, m.type),

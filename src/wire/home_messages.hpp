@@ -39,6 +39,7 @@ struct Copied {
   PartitionId partition;
   std::uint64_t time_ms{};  ///< 0: unknown
   Epoch epoch{};
+  std::uint64_t version_max{};  ///< none of these writes has a higher version, even if its key is deleted
 };
 struct CopyProgressReply {
   std::vector<Copied> partitions;

@@ -167,6 +167,7 @@ struct ScanReply {
   std::vector<std::uint32_t> confirmed{};
   Bytes seen{};  ///< encoded; empty: no dots
   bool lacks_deletes{};
+  bool holds_unsettled{};
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
 };
 /// An item of the collection has been written since the receiver's last scan for changes.

@@ -70,13 +70,17 @@ auto fields(Of<PartitionChanges> auto& m) {
   return std::tie(m.partition, m.error, m.changes, m.position, m.first_pass, m.reached, m.behind);
 }
 constexpr MessageKind kind(Type<SiteChangesReply>) { return {17, "site_changes_reply"}; }
-auto fields(Of<SiteChangesReply> auto& m) { return std::tie(m.partitions, m.time_ms, m.epoch); }
+auto fields(Of<SiteChangesReply> auto& m) { return std::tie(m.partitions, m.time_ms, m.epoch, m.version_max); }
 constexpr MessageKind kind(Type<SiteChanges>) { return {16, "site_changes"}; }
 auto fields(Of<SiteChanges> auto& m) { return std::tie(m.partitions, m.filter, m.bytes_max, m.wait); }
-auto fields(Of<NameSearch> auto& m) { return std::tie(m.partition, m.version, m.since, m.known, m.after, m.names_max); }
-auto fields(Of<FoundNames> auto& m) { return std::tie(m.error, m.keys, m.complete_to, m.seen, m.lacks_deletes); }
+auto fields(Of<NameSearch> auto& m) {
+  return std::tie(m.partition, m.version, m.since, m.known, m.after, m.names_max, m.unsettled);
+}
+auto fields(Of<FoundNames> auto& m) {
+  return std::tie(m.error, m.keys, m.complete_to, m.seen, m.lacks_deletes, m.holds_unsettled);
+}
 constexpr MessageKind kind(Type<FindNamesReply>) { return {19, "find_names_reply"}; }
-auto fields(Of<FindNamesReply> auto& m) { return std::tie(m.partitions, m.write_stamp); }
+auto fields(Of<FindNamesReply> auto& m) { return std::tie(m.partitions, m.write_stamp, m.highest_round); }
 constexpr MessageKind kind(Type<FindNames>) { return {18, "find_names"}; }
 auto fields(Of<FindNames> auto& m) { return std::tie(m.searches, m.filter); }
 
@@ -90,7 +94,7 @@ constexpr MessageKind kind(Type<AtomicBucketsReply>) { return {23, "atomic_bucke
 auto fields(Of<AtomicBucketsReply> auto& m) { return std::tie(m.buckets, m.with_items); }
 constexpr MessageKind kind(Type<AtomicBuckets>) { return {22, "atomic_buckets"}; }
 auto fields(Of<AtomicBuckets> auto&) { return std::tie(); }
-auto fields(Of<Copied> auto& m) { return std::tie(m.partition, m.time_ms, m.epoch); }
+auto fields(Of<Copied> auto& m) { return std::tie(m.partition, m.time_ms, m.epoch, m.version_max); }
 constexpr MessageKind kind(Type<CopyProgressReply>) { return {25, "copy_progress_reply"}; }
 auto fields(Of<CopyProgressReply> auto& m) { return std::tie(m.partitions); }
 constexpr MessageKind kind(Type<CopyProgress>) { return {24, "copy_progress"}; }

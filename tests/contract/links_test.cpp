@@ -286,17 +286,29 @@ FOR_EACH_DISK("a value that leaves a replica without a write counts as a reaped 
   CHECK_FALSE(further.get("a").live());
 }
 
-// A known fault: the other replicas cannot tell that a reader has got the value.
-TEST_CASE("a feed learns of the delete although the value's only replica never returns" * doctest::should_fail()) {
-  Disk::hold_on<MemoryDisk>([] {
-    auto [source, sink, other] = LinkedShards();
-    for (LinkedStore* replica : {&sink, &other}) join_site(*replica, ClusterId{2});
-    deliver(other, "a", replace_value(source, "a", "1"));
-    remove_and_reap(source, "a");
-    pull_link(sink, source);
-    const storage::ChangedKeys found = changed_keys(sink, survey(other).seen);
-    CHECK((found.lacks_deletes || !found.keys.empty()));
-  });
+FOR_EACH_DISK("a reader that has a value from a lost replica learns whether a resync has skipped it") {
+  auto [source, sink, other] = LinkedShards();
+  for (LinkedStore* replica : {&sink, &other}) join_site(*replica, ClusterId{2});
+  deliver(other, "a", replace_value(source, "a", "1"));
+  const causal::Seen position = survey(other).seen;
+  const auto search = [&] {
+    const storage::FindChanged find{{{.keys = keys_after(), .since = position, .names_max = 9, .unsettled = position}}};
+    return ask<storage::FindChangedAnswer>(sink, find).partitions.at(0).value();
+  };
+  CHECK_FALSE((search().holds_unsettled || search().lacks_deletes));
+
+  bool has_arrived = false;
+  SUBCASE("it has not arrived") {}
+  SUBCASE("it has arrived") {
+    pull_within_site(sink, other);
+    has_arrived = true;
+  }
+  remove_and_reap(source, "a");
+  pull_link(sink, source);
+  CHECK(search().keys.size() == (has_arrived ? 1 : 0));
+  CHECK(search().lacks_deletes == !has_arrived);
+  CHECK(search().holds_unsettled == has_arrived);
+  CHECK_FALSE(changed_keys(sink, position).lacks_deletes);
 }
 
 FOR_EACH_DISK("a value whose alias a replica has adopted is deleted when it arrives") {

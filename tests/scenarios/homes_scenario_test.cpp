@@ -111,15 +111,37 @@ TEST_CASE_FIXTURE(HomesScene, "promotions under load lose no increment") {
   CHECK(refuses(1, "other"));
 }
 
-// A known fault: a copy has no version for a deleted key, so the new home goes by its own clock.
-TEST_CASE_FIXTURE(HomesScene, "a deleted key's version grows at its new home, if the old one's clocks were ahead" *
-                                  doctest::should_fail()) {
+TEST_CASE_FIXTURE(HomesScene, "a deleted key's version grows at its new home, whatever the clocks have shown") {
+  const auto jump = [this](SiteIndex at, std::chrono::hours by) {
+    for (HostIndex host = 0; host < 3; ++host) world(at).host(host).clock().jump(by);
+    run_for(10s);
+  };
+  jump(0, 24h);
+  const std::uint64_t version = write(0, key("k"));
+  erase(0, key("k"));
+  SUBCASE("its row is still there") {}
+  SUBCASE("it is swept and reaped") {
+    for (HostIndex turn = 0; turn < 30; ++turn) {
+      world(0).ask(turn % 3, port::RepairNowRequest{});
+      run_for(10s);
+    }
+  }
+  jump(0, -24h);
+  link_all();
+  succeeded(promote(1));
+  jump(1, -24h);
+  CHECK(write(1, key("k")) > version);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "so it does after a forced promotion, if the delete has crossed") {
   link_all();
   for (HostIndex host = 0; host < 3; ++host) world(0).host(host).clock().jump(24h);
   run_for(10s);
   const std::uint64_t version = write(0, key("k"));
   erase(0, key("k"));
-  succeeded(promote(1));
+  wait_all();
+  isolate(0);
+  succeeded(promote(1, {.all = true, .force = true}));
   CHECK(write(1, key("k")) > version);
 }
 

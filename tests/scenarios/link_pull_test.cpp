@@ -258,6 +258,71 @@ TEST_CASE("also if that replica returns with deleted values that no other has ha
   }
 }
 
+TEST_CASE("a feed and a watch lose a deleted value that they have got from its only replica, which never returns") {
+  PullScene scene(1);
+  World& sink = scene.world(1);
+  const ring::Key item = ring::Key::make_item("", "log", "a").value();
+  REQUIRE(scene.link({0, 1}));
+  REQUIRE(scene.wait({0, 1}));
+  sink.host(2).kill();
+  sink.host(1).disk().ail(Ailment::full);
+  scene.write(0, item, scene.noise(500'000));  // more than the log has preallocated
+  scene.run_for(15s);
+  scene.change(0, ring::SitesChange::Kind::pause, 1);
+
+  Verdict verdict;
+  FeedReader reader(sink, 1, verdict);
+  for (int polls = 0; !reader.poll(0); ++polls) REQUIRE(polls < 10);
+  REQUIRE(reader.copy.contains(item));
+  port::ItemWatchRequest watch{.range = {ring::collection_prefix("", "log")}, .timeout = 1ms};
+  const auto first = std::get<port::ScanReply>(sink.ask(0, watch).value());
+  REQUIRE(first.items.size() == 1);
+  watch.position = first.cursor;
+
+  sink.host(0).kill();
+  sink.host(1).disk().ail(Ailment::none);
+  sink.host(2).start();
+  scene.delete_and_reap(0, item);
+  scene.change(0, ring::SitesChange::Kind::resume, 1);
+  REQUIRE(scene.wait({0, 1}));
+  SUBCASE("at once") {}
+  SUBCASE("after a restart") {
+    for (const HostIndex host : {1, 2}) {
+      sink.host(host).kill();
+      sink.host(host).start();
+    }
+    scene.run_for(20s);
+  }
+  for (int polls = 0; !reader.poll(1); ++polls) REQUIRE(polls < 10);
+  CHECK(reader.copy.empty());
+  CHECK(reader.restarts.contains("tombstones are reaped"));
+  const auto second = sink.ask(1, watch).value();
+  REQUIRE(std::holds_alternative<port::Failure>(second));
+  CHECK(std::get<port::Failure>(second).error.code == ErrorCode::position_expired);
+}
+
+TEST_CASE("a feed that reads during a long resync keeps its position") {
+  PullScene scene(1);
+  scene.link_all();
+  scene.fill(0, 10, 10);
+  scene.wait_all();
+  scene.change(0, ring::SitesChange::Kind::pause, 1);
+  scene.delete_and_reap(0, scene.named(0));
+  for (int round = 0; round < 2; ++round) scene.fill(0, 3000, 100, 10);
+  Verdict verdict;
+  FeedReader reader(scene.world(1), 1, verdict);
+  scene.wan().ways().limit(0, 1, 200'000);
+  scene.keep_changing(50, 20ms);
+  scene.change(0, ring::SitesChange::Kind::resume, 1);
+  for (HostIndex turn = 0; scene.noticed(1, port::NoticeKind::link_resynced) == 0; ++turn) {
+    REQUIRE(turn < 10'000);
+    reader.poll(turn % 3);
+  }
+  for (HostIndex turn = 0; turn < 9; ++turn) reader.poll(turn % 3);
+  CHECK(reader.restarts == "");
+  CHECK(reader.copy.size() > 2900);
+}
+
 TEST_CASE("a resync writes no tombstone before its node knows the time") {
   PullScene scene(1);
   scene.write(0, scene.named(0), "deleted");

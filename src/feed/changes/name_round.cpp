@@ -22,7 +22,10 @@ std::optional<ReplicaNames> checked_names(NodeId node, wire::FoundNames found, c
     return *std::move(key);
   };
   const ring::Key start = search.after.empty() ? ring::Key{} : ring::Key::from_bytes(search.after).value();
-  ReplicaNames names{.node = node, .seen = std::move(found.seen), .lacks_deletes = found.lacks_deletes};
+  ReplicaNames names{.node = node,
+                     .seen = std::move(found.seen),
+                     .lacks_deletes = found.lacks_deletes,
+                     .holds_unsettled = found.holds_unsettled};
   for (Bytes& bytes : found.keys) {
     auto key = key_after(names.keys.empty() ? start : names.keys.back(), std::move(bytes));
     if (!key) return std::nullopt;
@@ -50,6 +53,7 @@ bool is_conclusive(const PartitionNames& names) {
 struct NameCollector {
   void add(NodeId node, const std::vector<std::size_t>& asked, wire::FindNamesReply reply, const ring::Ring& ring) {
     round.stamps[node] = reply.write_stamp;
+    round.highest_round = std::max(round.highest_round, reply.highest_round);
     for (std::size_t i = 0; i < asked.size(); ++i) {
       PartitionNames& names = round.partitions[asked[i]];
       if (i >= reply.partitions.size()) {

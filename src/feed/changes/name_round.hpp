@@ -17,6 +17,7 @@ struct ReplicaNames {
   ring::Key complete_to;
   causal::Seen seen;
   bool lacks_deletes{};
+  bool holds_unsettled{};
 };
 
 /// The answers of a partition's replicas to one search.
@@ -37,6 +38,7 @@ struct PartitionNames {
 struct NameRound {
   std::vector<PartitionNames> partitions;    ///< one for each search
   std::map<NodeId, std::uint64_t> stamps{};  ///< of the nodes that have answered, for Feed::await_write()
+  std::uint64_t highest_round{};             ///< of these nodes
 };
 
 /// Runs each search at all replicas of its partition, with one message per node. A majority's answers are enough,

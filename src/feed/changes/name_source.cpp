@@ -26,14 +26,15 @@ Result<storage::FindChanged::Partition> command_for(wire::NameSearch search, con
     keys.after = *std::move(after);
   }
   return storage::FindChanged::Partition{std::move(keys), std::move(search.since), std::move(search.known),
-                                         search.names_max};
+                                         search.names_max, std::move(search.unsettled)};
 }
 
 wire::FoundNames names_in(Result<storage::ChangedKeys> changed) {
   if (!changed) return {std::move(changed.error())};
   wire::FoundNames found{.complete_to = std::move(changed->complete_to.bytes),
                          .seen = std::move(changed->seen),
-                         .lacks_deletes = changed->lacks_deletes};
+                         .lacks_deletes = changed->lacks_deletes,
+                         .holds_unsettled = changed->holds_unsettled};
   for (ring::Key& key : changed->keys) found.keys.push_back(std::move(key.bytes));
   return found;
 }
@@ -68,12 +69,17 @@ void continue_search(Runner& runner, const std::shared_ptr<LocalSearch>& search)
 
 }  // namespace
 
-void serve_names(Feed& feed) {
-  feed.runner().serve<wire::FindNames>([&feed](NodeId, wire::FindNames request, Callback<wire::FindNamesReply> then) {
+void serve_names(Feed& feed, std::function<std::uint64_t()> highest_round) {
+  feed.runner().serve<wire::FindNames>([&feed, highest_round = std::move(highest_round)](
+                                           NodeId, wire::FindNames request, Callback<wire::FindNamesReply> then) {
     Runner& runner = feed.runner();
+    const auto finish = [highest_round, then = std::move(then)](Result<wire::FindNamesReply> reply) {
+      if (reply) reply->highest_round = highest_round();
+      then(std::move(reply));
+    };
     auto& [registers_only, only_listed, buckets] = request.filter;
     std::ranges::sort(buckets);
-    LocalSearch search{.then = std::move(then),
+    LocalSearch search{.then = finish,
                        .ends = runner.now() + search_time,
                        .rest = {{}, registers_only, only_listed, std::move(buckets)},
                        .reply = {.write_stamp = feed.write_stamp(registers_only)}};

@@ -45,7 +45,8 @@ wire::NameSearch PartitionPass::search(std::uint32_t names_max, const ring::Ring
                           .version = ring.version(id),
                           .since = position.covered,
                           .after = last_key(),
-                          .names_max = names_max};
+                          .names_max = names_max,
+                          .unsettled = position.unsettled};
   if (!position.covered.covers(position.known)) wanted.known = position.known;
   return wanted;
 }
@@ -58,11 +59,13 @@ bool PartitionPass::check(const PartitionNames& names, const port::View& view) {
   }
   const LineageId lineage = view.ring.lineages().empty() ? LineageId{} : view.ring.lineages().back();
   const bool lacks_deletes = names.answers.front().lacks_deletes && !planted(Bug::feed_ignores_reaping);
+  const auto holders = static_cast<std::size_t>(std::ranges::count_if(names.answers, &ReplicaNames::holds_unsettled));
   const auto cause = position.check({.history = {.lineage = lineage, .version = names.search.version},
                                      .time = view.time.earliest,
                                      .holds_known = names.held.covers(position.known),
                                      .heard_all = names.answers.size() == names.replicas,
-                                     .lacks_deletes = lacks_deletes});
+                                     .lacks_deletes = lacks_deletes,
+                                     .holds_unsettled = holders >= names.majority});
   if (cause) error = expired(*cause);
   return !cause;
 }
@@ -106,6 +109,7 @@ void PartitionPass::take_states(NamedPage page, port::StatesReply read) {
   if (!read.complete_to.bytes.empty()) page.reached = read.complete_to;
   const causal::Seen seen = seen_by_readers(read, page.names);
   position.add_known(seen);
+  position.add_unsettled(read.unsettled);
   // These states may be older than some that the reader has. Those are then to be delivered again.
   position.covered = position.covered.intersection(seen);
   page.seen = page.seen.intersection(seen);  // a replica of the first round may have failed

@@ -92,6 +92,7 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
 
   void on_names(const std::vector<PartitionPass*>& passes, NameRound round) {
     batch_.stamps.merge(round.stamps);  // the earlier stamp stays, so that no write goes unnoticed
+    batch_.version_max = std::max(batch_.version_max, round.highest_round);
     bool awaits_ring = false;
     for (std::size_t i = 0; i < passes.size(); ++i) {
       PartitionNames& names = round.partitions[i];
@@ -139,6 +140,7 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
         pass->error = std::move(read.error());
         continue;
       }
+      batch_.version_max = std::max(batch_.version_max, read->version_max);
       const std::size_t before = pass->changes.size();
       pass->take_states(std::move(page), *std::move(read));
       for (const port::KeyState& state : std::span(pass->changes).subspan(before)) {

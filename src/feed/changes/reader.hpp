@@ -32,6 +32,7 @@ struct Batch {
   std::uint64_t time_ms{};                   ///< had passed when the read began
   Epoch epoch{};                             ///< of the ring then
   std::map<NodeId, std::uint64_t> stamps{};  ///< for Feed::await_write()
+  std::uint64_t version_max{};               ///< as in wire::SiteChangesReply
 };
 
 /// Reads changes until each partition has ended a pass, the reply is full, or about a second has gone by. Earlier

@@ -79,8 +79,9 @@ struct Service::Poll {
   std::function<void(std::uint64_t time_ms)> on_idle{};  ///< the reader's own position still had all writes then
 };
 
-Service::Service(Feed& feed, const Secret& secret) : feed_(feed), secret_(secret) {
-  serve_names(feed_);
+Service::Service(Feed& feed, const Secret& secret, std::function<std::uint64_t()> highest_round)
+    : feed_(feed), secret_(secret) {
+  serve_names(feed_, std::move(highest_round));
   feed_.serve_sites<wire::SiteChanges>(
       [this](const Caller&, wire::SiteChanges request, const Callback<wire::SiteChangesReply>& reply) {
         on_site(std::move(request), reply);
@@ -181,7 +182,7 @@ void Service::on_site(wire::SiteChanges request, const Callback<wire::SiteChange
 }
 
 wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChanges& request) const {
-  wire::SiteChangesReply reply{.time_ms = batch.time_ms, .epoch = batch.epoch};
+  wire::SiteChangesReply reply{.time_ms = batch.time_ms, .epoch = batch.epoch, .version_max = batch.version_max};
   for (std::size_t i = 0; i < batch.partitions.size(); ++i) {
     PartitionPass& pass = batch.partitions[i];
     wire::PartitionChanges news{.partition = pass.id,

@@ -22,7 +22,8 @@ struct Position;
 class Service {
  public:
   /// `secret` is that of the founders. It never changes, so a position outlasts a rollover.
-  Service(Feed& feed, const Secret& secret);
+  /// `highest_round` returns wire::FindNamesReply::highest_round.
+  Service(Feed& feed, const Secret& secret, std::function<std::uint64_t()> highest_round);
 
   void on_client(port::ClientToken client, port::FeedRequest request);
   /// Ends the requests, so that their readers move to other nodes.

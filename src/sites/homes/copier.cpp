@@ -43,7 +43,8 @@ std::vector<wire::Copied> Copier::progress() {
   follow_ring();
   std::vector<wire::Copied> copied;
   for (const auto& [id, partition] : partitions_)
-    if (partition->position) copied.push_back({id, partition->position->time_ms, partition->last_pass.epoch});
+    if (const auto& position = partition->position)
+      copied.push_back({id, position->time_ms, partition->last_pass.epoch, position->version_max});
   return copied;
 }
 
@@ -153,7 +154,7 @@ void Copier::read() {
   for (const auto& [id, partition] : partitions_) {
     if (!partition->position || runner_.now() < partition->read_at) continue;
     if (needs_comparison(*partition)) {
-      partition->position = CopyPosition{.time_ms = partition->position->time_ms};
+      partition->position = partition->position->restarted();
       partition->compare_pause *= 2;
     }
     asked.push_back(partition);
@@ -190,22 +191,24 @@ void Copier::on_reply(const std::vector<PartitionPtr>& asked, PageContext contex
   for (const PartitionPtr& partition : asked) {
     const auto current = partitions_.find(partition->id);
     if (!assignment_.running || current == partitions_.end() || current->second != partition) continue;
-    apply(partition, std::move(pages[partition->id]), {{reply->time_ms, shared->requested}, reply->epoch}, shared);
+    apply(partition, std::move(pages[partition->id]), *reply, shared);
   }
   end_part();
 }
 
-void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, Pass reached,
+void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, const wire::SiteChangesReply& reply,
                    const std::shared_ptr<const PageContext>& context) {
   CopyPosition next = *partition->position;
   if (page.error) {
-    if (page.error->code == ErrorCode::position_expired) partition->position = CopyPosition{.time_ms = next.time_ms};
+    if (page.error->code == ErrorCode::position_expired) partition->position = next.restarted();
     return on_failure(*partition, *page.error);
   }
   is_behind_ |= page.behind;
   if (page.behind && page.position.empty()) return;  // it has not had its turn
   if (!page.position.empty()) next.feed = std::move(page.position);
   if (page.first_pass) next.compared_to = page.reached;
+  next.version_max = std::max(next.version_max, reply.version_max);
+  const Pass reached{{reply.time_ms, context->requested}, reply.epoch};
   // Under load every reply may be behind. A pass still has all writes from before its first page.
   Pass pass = page.behind ? partition->pass.value_or(reached) : reached;
   pass.epoch = std::min(pass.epoch, reached.epoch);

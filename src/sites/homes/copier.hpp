@@ -71,7 +71,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
 
   void read();
   void on_reply(const std::vector<PartitionPtr>& asked, PageContext context, Result<wire::SiteChangesReply> reply);
-  void apply(const PartitionPtr& partition, wire::PartitionChanges page, Pass reached,
+  void apply(const PartitionPtr& partition, wire::PartitionChanges page, const wire::SiteChangesReply& reply,
              const std::shared_ptr<const PageContext>& context);
   void on_failure(Partition& partition, Error error);
   /// Ends one part of the round, and with the last one the round.

@@ -161,7 +161,8 @@ Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<Clust
     return greater.site == site && greater.term != 0 ? greater : ring::Home{next_term, site};
   };
 
-  ring::Homes homes{settle(sink.homes.others, source.homes.others, preferred)};
+  ring::Homes homes{.others = settle(sink.homes.others, source.homes.others, preferred),
+                    .version_floor = std::max(sink.homes.version_floor, source.homes.version_floor)};
   std::vector<Bytes> at_both;
   for (const Bytes& bucket : buckets) {
     const ring::Home at_sink = sink.homes.of(bucket), at_source = source.homes.of(bucket);

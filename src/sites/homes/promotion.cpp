@@ -26,7 +26,8 @@ constexpr Duration handover_pause = 500ms;
 ring::Homes with_changed(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId site,
                          const std::function<ring::Home(ring::Home)>& change) {
   const auto changed = [&](ring::Home home) { return home.site == site ? change(home) : home; };
-  ring::Homes result{buckets.empty() ? changed(homes.others) : homes.others};
+  ring::Homes result{.others = buckets.empty() ? changed(homes.others) : homes.others,
+                     .version_floor = homes.version_floor};
   for (const auto& [bucket, home] : homes.buckets) result.set(bucket, buckets.empty() ? changed(home) : home);
   for (const Bytes& bucket : buckets) result.set(bucket, changed(homes.of(bucket)));
   return result;
@@ -36,12 +37,16 @@ ring::Homes with_stopped(const ring::Homes& homes, const std::vector<Bytes>& buc
   return with_changed(homes, buckets, site, [](ring::Home home) { return ring::Home{home.term, home.site, true}; });
 }
 
-ring::Homes with_moved(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId from, ClusterId to) {
+/// `version_max` is that of wire::Copied.
+ring::Homes with_moved(ring::Homes homes, const std::vector<Bytes>& buckets, ClusterId from, ClusterId to,
+                       std::uint64_t version_max = 0) {
   const ring::Home next{homes.highest_term() + 1, to};
+  homes.version_floor = std::clamp(version_max, homes.version_floor, ring::version_floor_max);
   return with_changed(homes, buckets, from, [&](ring::Home home) { return home.is_open_at(to) ? home : next; });
 }
 
-/// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached.
+/// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached, and their
+/// highest version.
 void ask_progress(feed::Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then) {
   feed::ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
     std::vector<wire::Copied> best(runner.ring().partitions());
@@ -51,7 +56,8 @@ void ask_progress(feed::Runner& runner, ClusterId source, const std::function<vo
           best[at] = copied;
     then({{},
           std::ranges::min(best, {}, &wire::Copied::time_ms).time_ms,
-          std::ranges::min(best, {}, &wire::Copied::epoch).epoch});
+          std::ranges::min(best, {}, &wire::Copied::epoch).epoch,
+          std::ranges::max(best, {}, &wire::Copied::version_max).version_max});
   });
 }
 
@@ -115,7 +121,8 @@ class Handover : public std::enable_shared_from_this<Handover> {
   }
 
   void hand_over() {
-    change_at_home(with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster()), &Handover::finish);
+    change_at_home(with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster(), version_max_),
+                   &Handover::finish);
   }
 
   void finish() { std::exchange(then_, nullptr)(last_.homes); }
@@ -141,6 +148,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   void await_copies(Stage next) {
     ask_progress(runner_, home_.id, [this, self = shared_from_this(), next](wire::Copied copied) {
       if (!then_) return;
+      version_max_ = copied.version_max;
       if (copied.time_ms >= last_.time_ms && copied.epoch >= last_.epoch) return (this->*next)();
       runner_.after(progress_interval, std::bind_front(&Handover::await_copies, self, next));
     });
@@ -161,6 +169,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   feed::Callback<ring::Homes> then_;  ///< null once it has been called
   SourceHomes last_;
   ring::Homes proposed_;
+  std::uint64_t version_max_{};
   std::string cause_ = "it does not answer";  ///< if the time ends now
   bool has_contact_{};
   bool may_have_stopped_{};
@@ -296,12 +305,12 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
           fmt::format("If {} is only cut off, stop its clients: it takes atomic writes until it "
                       "hears of this, and then discards them.",
                       name));
-      take(site);
+      take(site, copied.version_max);
     });
   }
 
-  void take(ClusterId site) {
-    adopt({with_moved(sites().homes, request_.buckets, site, runner_.ring().cluster()), sites().homes});
+  void take(ClusterId site, std::uint64_t version_max = 0) {
+    adopt({with_moved(sites().homes, request_.buckets, site, runner_.ring().cluster(), version_max), sites().homes});
   }
 
   void adopt(ring::HomesChange change) {

@@ -22,20 +22,22 @@ ring::Key position_key(const ring::Ring& ring, ClusterId source, PartitionId par
 }
 
 Bytes encode_position(const CopyPosition& position, std::uint64_t scope) {
-  ByteWriter out(2 + sizeof scope + 3 * varint_bytes_max + position.feed.size() + position.compared_to.size());
+  ByteWriter out(2 + sizeof scope + 4 * varint_bytes_max + position.feed.size() + position.compared_to.size());
   out.byte(copy_position_format);
   out.fixed64(scope);
   out.sized_bytes(position.feed);
   out.sized_bytes(position.compared_to);
   out.byte(position.missed_replica ? 1 : 0);
   out.varint(position.time_ms);
+  out.varint(position.version_max);
   return std::move(out).take();
 }
 
 CopyPosition decode_position(BytesView bytes, std::uint64_t scope) {
   ByteReader in(bytes);
   in.require(in.byte() == copy_position_format && in.fixed64() == scope);
-  const CopyPosition position{Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), in.byte() != 0, in.varint()};
+  const CopyPosition position{Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), in.byte() != 0, in.varint(),
+                              in.varint()};
   return in.finished() ? position : CopyPosition();
 }
 

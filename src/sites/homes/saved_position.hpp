@@ -12,10 +12,15 @@ namespace starling::sites::homes {
 
 /// How far the copies of one partition have come.
 struct CopyPosition {
-  Bytes feed{};             ///< wire::PartitionPosition::position
-  Bytes compared_to{};      ///< the key up to which a first pass has removed extra keys
-  bool missed_replica{};    ///< that pass has not seen the keys of every replica
-  std::uint64_t time_ms{};  ///< as in wire::Copied
+  Bytes feed{};           ///< wire::PartitionPosition::position
+  Bytes compared_to{};    ///< the key up to which a first pass has removed extra keys
+  bool missed_replica{};  ///< that pass has not seen the keys of every replica
+  // As in wire::Copied.
+  std::uint64_t time_ms{};
+  std::uint64_t version_max{};
+
+  /// Returns a position that reads all keys again.
+  CopyPosition restarted() const { return {.time_ms = time_ms, .version_max = version_max}; }
   friend bool operator==(const CopyPosition&, const CopyPosition&) = default;
 };
 

@@ -26,6 +26,23 @@ TEST_CASE("a pass covers only the dots that each of its pages has delivered") {
                                   .known = counters({1, 2, 3, 4, 5, 6, 7})});
 }
 
+TEST_CASE("a position keeps its unsettled values in little space, until the replicas hold them") {
+  WatchPosition position{.history = WatchPosition::History{}};
+  std::vector<causal::Dot> dots;
+  for (std::uint64_t n = 100; n < 100'000; n += 3) dots.push_back({{1}, n});
+  position.add_unsettled(dots);
+  const ring::ItemRange range{ring::collection_prefix("", "chat")};
+  CHECK(encode(position, range, {1}).size() < 200);
+  CHECK(decode_position(encode(position, range, {1}), range, {1}) == position);
+  CHECK(std::ranges::all_of(dots, [&](causal::Dot dot) { return position.unsettled.contains(dot); }));
+  CHECK_FALSE(position.unsettled.contains({{1}, 99}));
+
+  position.check({});
+  CHECK_FALSE(position.unsettled.empty());
+  position.check({.holds_unsettled = true});
+  CHECK(position.unsettled.empty());
+}
+
 TEST_CASE("a position is valid only unchanged, for its range and its cluster") {
   const ring::ItemRange range{ring::collection_prefix("", "chat"), "a", "z"};
   WatchPosition position{counters({1, 5}), "m", counters({1, 2}), false, {}, counters({1, 2, 5})};

@@ -11,7 +11,7 @@ constexpr ClusterId west_site{1}, east_site{2};
 
 Homes random_homes(Random& random) {
   const auto home = [&] { return Home{1 + random.below(3), ClusterId{1 + random.below(3)}, random.chance(1, 4)}; };
-  Homes homes{home()};
+  Homes homes{.others = home(), .version_floor = random.below(3)};
   for (const char* bucket : {"", "a", "b"})
     if (random.chance(1, 2)) homes.set(bucket, home());
   return homes;
