@@ -72,13 +72,12 @@ Register absent_register(std::uint64_t round, const port::View& view) {
 }
 
 /// Returns the lowest version for a new value. If all replicas may have lost the key's last writes, their versions are
-/// unknown, but lie below that of the present. So do a former home's, or below the floor that its copier has found.
+/// unknown, but lie below that of the present.
 std::uint64_t version_min(const BatchContext& context) {
   const port::View& view = context.view;
-  const std::uint64_t lead_ms = version_lead_ms(context.key, view.ring);
-  if (lead_ms == 0 && !view.reincarnated && view.ring.lineages().empty()) return 0;
-  const std::uint64_t floor = view.ring.policy().sites.homes.version_floor;
-  return initial_version(floor + 1, {.earliest = {view.time.earliest.unix_ms + lead_ms}});
+  const std::uint64_t after_move = version_above_former_homes(context.key, view.ring, view.time);
+  if (!view.reincarnated && view.ring.lineages().empty()) return after_move;
+  return initial_version(after_move, view.time);
 }
 
 bool clocks_differ(const ClusterTime& time) {

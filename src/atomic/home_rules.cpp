@@ -34,11 +34,12 @@ Error not_home(const ring::Key& key, const ring::Ring& ring) {
                       keys, sites.name_of(site))};
 }
 
-std::uint64_t version_lead_ms(const ring::Key& key, const ring::Ring& ring) {
-  constexpr std::uint64_t lead_per_term_ms = 3'600'000;
+std::uint64_t version_above_former_homes(const ring::Key& key, const ring::Ring& ring, const ClusterTime& time) {
   const ring::Homes& homes = ring.policy().sites.homes;
   if (homes.others.term == 0 || planted(Bug::version_ignores_term)) return 0;
-  return (homes.of(key.bucket()).term - 1) * lead_per_term_ms;
+  const std::uint64_t lead_ms = homes.of(key.bucket()).failovers * ring::lead_per_failover_ms;
+  if (lead_ms == 0 && homes.version_floor == 0) return 0;
+  return initial_version(homes.version_floor + 1, {.earliest = {time.earliest.unix_ms + lead_ms}});
 }
 
 bool may_be_overtaken(const Register& state, const Operation& copy, std::uint64_t age_ms, const ClusterTime& time) {

@@ -23,9 +23,8 @@ bool home_allows(const ring::Key& key, const Operation& operation, const ring::R
 /// Returns the refusal of an operation that they do not allow.
 Error not_home(const ring::Key& key, const ring::Ring& ring);
 
-/// Returns by how long the key's new versions are ahead of the clock: an hour for each term after the first. They thus
-/// exceed all versions of a former home, even if that site is cut off and still writing.
-std::uint64_t version_lead_ms(const ring::Key& key, const ring::Ring& ring);
+/// Returns a version that exceeds those of the key's former homes, or 0 if it has had none.
+std::uint64_t version_above_former_homes(const ring::Key& key, const ring::Ring& ring, const ClusterTime& time);
 
 /// Returns whether another puller may have stored a later state than this copy, which was requested `age_ms` ago.
 /// `time.latest` must be known.

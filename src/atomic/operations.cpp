@@ -131,9 +131,7 @@ std::uint64_t fingerprint_of(const Operation& operation, Token key) {
 }
 
 std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time) {
-  constexpr std::uint64_t versions_per_ms = 256;
-  const std::uint64_t by_time = std::min(time.earliest.unix_ms * versions_per_ms, wire::atomic_version_min_max / 2);
-  return planted(Bug::version_restarted) ? 0 : std::max(round, by_time);
+  return planted(Bug::version_restarted) ? 0 : std::max(round, wire::atomic_version_at(time.earliest.unix_ms));
 }
 
 bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min) {

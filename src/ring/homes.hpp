@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <tuple>
 
 #include "base/byte_stream.hpp"
 #include "base/error.hpp"
@@ -14,21 +15,30 @@
 namespace starling::ring {
 
 inline constexpr std::size_t buckets_with_homes_max = 1000;
-/// Each term raises the versions of atomic keys, which must stay below 2^53.
-inline constexpr std::uint64_t home_term_max = 1'000'000;
+inline constexpr std::uint64_t home_term_max = std::uint64_t{1} << 62;
+/// Each failover puts new versions so much further ahead of the clock. They thus exceed those of the former home, even
+/// if that site is cut off and still writing.
+inline constexpr std::uint64_t lead_per_failover_ms = 3'600'000;
+/// These two keep the versions of atomic keys below 2^53.
+inline constexpr std::uint64_t failovers_max = 1'000'000;
 inline constexpr std::uint64_t version_floor_max = std::uint64_t{3} << 51;
 
-/// One site's claim to a bucket. Of two claims, the greater holds.
+/// One site's claim to a bucket. Of two claims, the greater holds. The former home agrees to a *handover*, but not to
+/// a *failover*. That outranks all handovers that its site has missed, and by its time also one missed failover.
 struct Home {
-  std::uint64_t term{};  ///< grows with each move
-  ClusterId site{};      ///< zero in a cluster that is not linked
-  bool moving{};         ///< the site has stopped writing, so that another can take over
+  std::uint64_t term{};       ///< grows with each move; after a failover, it is at least that one's time
+  ClusterId site{};           ///< zero in a cluster that is not linked
+  bool moving{};              ///< the site has stopped writing, so that it can hand the bucket over
+  std::uint64_t failovers{};  ///< before this claim, and including it
 
   /// Returns whether the cluster `self` takes writes.
   bool is_open_at(ClusterId self) const { return site == ClusterId() || (site == self && !moving); }
-  /// Returns a hash of term and site.
+  /// Returns a hash of everything but `moving`.
   std::uint64_t stamp() const;
-  friend auto operator<=>(const Home&, const Home&) = default;
+  friend bool operator==(const Home&, const Home&) = default;
+  friend std::strong_ordering operator<=>(const Home& a, const Home& b) {
+    return std::tie(a.failovers, a.term, a.site, a.moving) <=> std::tie(b.failovers, b.term, b.site, b.moving);
+  }
 };
 
 /// The home of every bucket.
@@ -46,7 +56,9 @@ struct Homes {
   /// Returns whether these homes were agreed with another site.
   bool is_shared() const { return others.site != ClusterId(); }
   bool has_home_at(ClusterId site) const;
-  std::uint64_t highest_term() const;
+  /// These return a claim that is greater than all present ones.
+  Home handover_to(ClusterId site) const;
+  Home failover_to(ClusterId site, std::uint64_t now_ms = 0) const;
   friend bool operator==(const Homes&, const Homes&) = default;
 };
 

@@ -1,8 +1,8 @@
 sites_sources = files('commands/add.cpp', 'commands/collisions.cpp', 'commands/digest_walk.cpp', 'commands/digests.cpp',
   'commands/verify.cpp', 'commands/wait.cpp', 'homes/copier.cpp', 'homes/exchange.cpp', 'homes/first_homes.cpp',
-  'homes/saved_position.cpp', 'homes/selection.cpp', 'homes/service.cpp', 'pull/channel.cpp', 'pull/large_copy.cpp',
-  'pull/large_rows.cpp', 'pull/link.cpp', 'pull/links.cpp', 'pull/partition.cpp', 'pull/reader.cpp',
-  'pull/targets.cpp', 'pull/window.cpp', 'sites.cpp', 'source_requests.cpp')
+  'homes/moves.cpp', 'homes/saved_position.cpp', 'homes/selection.cpp', 'homes/service.cpp', 'pull/channel.cpp',
+  'pull/large_copy.cpp', 'pull/large_rows.cpp', 'pull/link.cpp', 'pull/links.cpp', 'pull/partition.cpp',
+  'pull/reader.cpp', 'pull/targets.cpp', 'pull/window.cpp', 'sites.cpp', 'source_requests.cpp')
 sites_planted = files('homes/page_writer.cpp', 'homes/promotion.cpp', 'pull/checkpoints.cpp', 'pull/page_batch.cpp',
   'pull/position.cpp', 'pull/resync.cpp')
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -13,6 +14,11 @@ namespace starling::wire {
 inline constexpr std::size_t atomic_value_bytes_max = std::size_t{1024} * 1024;
 /// The limit of AtomicOperation::version_min, which leaves as many versions again below 2^53.
 inline constexpr std::uint64_t atomic_version_min_max = std::uint64_t{1} << 52;
+/// Returns the lowest version that a new key gets at this time.
+constexpr std::uint64_t atomic_version_at(std::uint64_t unix_ms) {
+  constexpr std::uint64_t versions_per_ms = 256;
+  return std::min(unix_ms * versions_per_ms, atomic_version_min_max / 2);
+}
 
 /// The limit of AtomicOperation::queue_ms, and of the values that wait with it.
 inline constexpr std::uint64_t atomic_queue_ms_max = 60'000;

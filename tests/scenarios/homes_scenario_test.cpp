@@ -178,6 +178,73 @@ TEST_CASE_FIXTURE(HomesScene, "a former home asks the other site before it claim
   CHECK(refuses(1));
 }
 
+TEST_CASE("a forced promotion holds, and raises the versions, although its site has missed other moves") {
+  HomesScene scene(3);
+  scene.link_all();
+  scene.isolate(2);
+  for (const SiteIndex home : {1, 0, 1}) HomesScene::succeeded(scene.promote(home));
+  const std::uint64_t token = scene.write(1, HomesScene::key("lock"));
+  CHECK(HomesScene::succeeded(scene.promote(2, {.from = Wan::name_of(0), .force = true})).forced);
+  CHECK(scene.write(2, HomesScene::key("lock"), "after") > token);
+  scene.mend_all();
+  scene.run_for(15s);
+  scene.wait_all();
+  CHECK((scene.refuses(0) && scene.refuses(1)));
+  for (SiteIndex site = 0; site < 3; ++site) CHECK(scene.read(site, HomesScene::key("lock")).value == "after");
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a former home takes over again by force, although it has not heard of the failover") {
+  link_all();
+  for (const SiteIndex last : {0, 1}) {
+    CAPTURE(last);
+    isolate(0);
+    REQUIRE(succeeded(promote(1 - last, {.all = true, .force = true})).forced);
+    const std::uint64_t token = write(1 - last, key("lock"));
+    CHECK(succeeded(promote(last, {.from = Wan::name_of(1 - last), .force = true})).forced);
+    CHECK(write(last, key("lock"), "after") > token);
+    mend_all();
+    run_for(15s);
+    wait_all();
+    CHECK(refuses(1 - last));
+    for (const SiteIndex site : {0, 1}) CHECK(read(site, key("lock")).value == "after");
+  }
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a promotion that is still running does not undo its cancellation") {
+  wan().round_trip = 160ms;
+  link_all();
+  std::string outcome;
+  ask(1, port::PromoteRequest{.all = true},
+      [&](const auto& reply) { outcome = reply ? "done" : reply.error().message; });
+  for (int attempt = 0; attempt < 1000 && !refuses(0); ++attempt) run_for(5ms);
+  REQUIRE(succeeded(promote(0)).changed);
+  run_for(30s);
+  CHECK_MESSAGE(outcome.contains("cancelled"), outcome);
+  CHECK_FALSE(refuses(0));
+}
+
+/// A cluster that is restored from a backup knows only the versions of the keys that existed. It goes by its clock.
+void check_version_in_new_cluster(HomesScene& scene) {
+  const std::uint64_t token = scene.write(1, HomesScene::key("lock"));
+  scene.erase(1, HomesScene::key("lock"));
+  scene.add_site(SitesScene::small_site());
+  CHECK(scene.write(2, HomesScene::key("lock")) > token);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a new cluster's versions exceed those of a site that has got its homes by a handover") {
+  link_all();
+  succeeded(promote(1));
+  check_version_in_new_cluster(*this);
+}
+
+// A known fault: a backup does not carry the lead of the versions.
+TEST_CASE_FIXTURE(HomesScene, "and those of a site that has taken them by force" * doctest::should_fail()) {
+  link_all();
+  isolate(0);
+  succeeded(promote(1, {.all = true, .force = true}));
+  check_version_in_new_cluster(*this);
+}
+
 TEST_CASE_FIXTURE(HomesScene, "an interrupted promotion can be cancelled or finished") {
   wan().round_trip = 160ms;
   link_all();

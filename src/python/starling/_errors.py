@@ -35,7 +35,7 @@ ERROR_KINDS = {
     "STORAGE_FAILED": ErrorKind(16, elsewhere=True, may_have_happened=True, advice="ask another node"),
     "CONNECTION_LOST": ErrorKind(17, retryable=True, may_have_happened=True, advice="check that a node runs there"),
     "UNAUTHENTICATED": ErrorKind(18, advice="check the login file, which login= or STARLING_LOGIN names"),
-    "POSITION_EXPIRED": ErrorKind(19, advice="discard your copy and the position; follow() and mirror() do so for you"),
+    "POSITION_EXPIRED": ErrorKind(19, advice="discard your copy and the position; a collection's follow() does so"),
     "CONDITION_FAILED": ErrorKind(20),
     "NOT_HOME": ErrorKind(21),
 }

@@ -120,7 +120,7 @@ class Agreement : public std::enable_shared_from_this<Agreement> {
     if (choose_homes(plan_.sink, plan_.source, plan_.chosen, source_.name) == plan_.homes) return then_(agreed_);
     const Error outdated{ErrorCode::unavailable, "a bucket has just got its first atomic keys: repeat the command"};
     if (plan_.source.homes.is_shared()) return abandon(outdated);
-    const ring::Homes at_source{{agreed_.highest_term() + 1, source_.id}};
+    const ring::Homes at_source{agreed_.failover_to(source_.id)};
     call_homes(runner_, source_, {.homes = ring::encode(at_source)},
                [self = shared_from_this(), outdated](const Result<SourceHomes>&) { self->abandon(outdated); });
   }
@@ -154,11 +154,14 @@ Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<Clust
     buckets.insert(end->buckets.begin(), end->buckets.end());
     for (const auto& [bucket, home] : end->homes.buckets) buckets.insert(bucket);
   }
-  const std::uint64_t next_term = std::max(sink.homes.highest_term(), source.homes.highest_term()) + 1;
   const auto settle = [&](ring::Home at_sink, ring::Home at_source, const Claims* winner) {
     const ring::Home greater = std::max(at_sink, at_source);
     const ClusterId site = winner == nullptr ? greater.site : winner == &sink ? at_sink.site : at_source.site;
-    return greater.site == site && greater.term != 0 ? greater : ring::Home{next_term, site};
+    if (greater.site == site && greater.term != 0) return greater;
+    const auto claim = [&](const ring::Homes& end) {
+      return greater.term == 0 ? end.handover_to(site) : end.failover_to(site);
+    };
+    return std::max(claim(sink.homes), claim(source.homes));
   };
 
   ring::Homes homes{.others = settle(sink.homes.others, source.homes.others, preferred),

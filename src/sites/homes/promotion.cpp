@@ -11,39 +11,18 @@
 #include "base/printable.hpp"
 #include "feed/ask_members.hpp"
 #include "sites/homes/exchange.hpp"
+#include "sites/homes/moves.hpp"
+#include "wire/atomic_operation.hpp"
 
 namespace starling::sites::homes {
 
 namespace {
 
 constexpr Duration promotion_timeout = 60s;
-/// A home that has not answered within this time counts as unreachable.
-constexpr Duration contact_timeout = 5s;
+/// A home that has not answered within this time counts as unreachable. It allows for one node that hangs.
+constexpr Duration contact_timeout = 9s;
 constexpr Duration progress_interval = 100ms;
 constexpr Duration handover_pause = 500ms;
-
-/// Returns the homes after `change` has replaced those of the listed buckets that are at `site`. No list means all.
-ring::Homes with_changed(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId site,
-                         const std::function<ring::Home(ring::Home)>& change) {
-  const auto changed = [&](ring::Home home) { return home.site == site ? change(home) : home; };
-  ring::Homes result{.others = buckets.empty() ? changed(homes.others) : homes.others,
-                     .version_floor = homes.version_floor};
-  for (const auto& [bucket, home] : homes.buckets) result.set(bucket, buckets.empty() ? changed(home) : home);
-  for (const Bytes& bucket : buckets) result.set(bucket, changed(homes.of(bucket)));
-  return result;
-}
-
-ring::Homes with_stopped(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId site) {
-  return with_changed(homes, buckets, site, [](ring::Home home) { return ring::Home{home.term, home.site, true}; });
-}
-
-/// `version_max` is that of wire::Copied.
-ring::Homes with_moved(ring::Homes homes, const std::vector<Bytes>& buckets, ClusterId from, ClusterId to,
-                       std::uint64_t version_max = 0) {
-  const ring::Home next{homes.highest_term() + 1, to};
-  homes.version_floor = std::clamp(version_max, homes.version_floor, ring::version_floor_max);
-  return with_changed(homes, buckets, from, [&](ring::Home home) { return home.is_open_at(to) ? home : next; });
-}
 
 /// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached, and their
 /// highest version.
@@ -95,8 +74,14 @@ class Handover : public std::enable_shared_from_this<Handover> {
   void on_contact() {
     has_contact_ = true;
     cause_ = "the copies have not caught up in time, see 'kvcli link list'";
-    const bool has_moved = with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster()) == last_.homes;
+    const bool has_moved = with_handover(last_.homes, buckets_, home_.id, runner_.ring().cluster()) == last_.homes;
     if (has_moved) return finish();
+    const auto has_reopened = [this](const ring::Home& home) {
+      return stopped_before_ && home.site == home_.id && home >= *stopped_before_;
+    };
+    if (std::ranges::any_of(homes_of(last_.homes, buckets_), has_reopened))
+      return std::exchange(then_, nullptr)(
+          fail(ErrorCode::invalid, fmt::format("the move was cancelled by 'kvcli link promote' at {}", home_.name)));
     await_copies(&Handover::check);  // so that writes stop only briefly, and not at all if the link is stuck
   }
 
@@ -109,7 +94,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   }
 
   void stop_home() {
-    may_have_stopped_ = true;
+    stopped_before_ = last_.homes.handover_to({});
     change_at_home(with_stopped(last_.homes, buckets_, home_.id), &Handover::on_stopped);
   }
 
@@ -121,8 +106,11 @@ class Handover : public std::enable_shared_from_this<Handover> {
   }
 
   void hand_over() {
-    change_at_home(with_moved(last_.homes, buckets_, home_.id, runner_.ring().cluster(), version_max_),
-                   &Handover::finish);
+    const ClusterId self = runner_.ring().cluster();
+    // The versions of writes that the home has lost, as in a rollback, lie below that of its present time.
+    const std::uint64_t lead_ms = last_.homes.handover_to(self).failovers * ring::lead_per_failover_ms;
+    const std::uint64_t floor = std::max(version_max_, wire::atomic_version_at(last_.time_ms + lead_ms));
+    change_at_home(with_floor(with_handover(last_.homes, buckets_, home_.id, self), floor), &Handover::finish);
   }
 
   void finish() { std::exchange(then_, nullptr)(last_.homes); }
@@ -133,7 +121,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   }
 
   void give_up() {
-    if (may_have_stopped_)
+    if (stopped_before_)
       cause_ += "; it may have stopped writing these buckets, and 'kvcli link promote' there reopens them without loss";
     if (then_) std::exchange(then_, nullptr)(fail(ErrorCode::unavailable, cause_));
   }
@@ -172,7 +160,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   std::uint64_t version_max_{};
   std::string cause_ = "it does not answer";  ///< if the time ends now
   bool has_contact_{};
-  bool may_have_stopped_{};
+  std::optional<ring::Home> stopped_before_;  ///< set once the home may have stopped; each later claim is greater
 };
 
 std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
@@ -231,9 +219,10 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   void advance() {
     const std::optional<ClusterId> site = next_site();
     if (!site && !reply_.changed && asked_links_ < sites().links.size()) return confirm(sites().links[asked_links_++]);
-    if (!site) return finish();
+    if (!site) return !reply_.changed && request_.force && unasked_ ? renew_claims() : finish();
     reply_.changed = true;
-    if (site == runner_.ring().cluster()) return take(*site);  // cancels a move
+    if (site == runner_.ring().cluster())  // cancels a move
+      return adopt({with_handover(sites().homes, request_.buckets, *site, *site), sites().homes});
     const ring::Link* link = sites().find_link(*site);
     if (link == nullptr) return on_failure(*site, "this site has no link from it, see 'kvcli link add'");
     if (link->paused) return on_failure(*site, "its link is suspended, see 'kvcli link resume'");
@@ -257,14 +246,28 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
 
   /// This site may seem to be the home only because it has not heard of a forced promotion.
   void confirm(const ring::Link& link) {
-    const auto on_homes = [this, self = shared_from_this(), name = link.name](const Result<SourceHomes>& theirs) {
+    const auto on_homes = [this, self = shared_from_this(), name = link.name,
+                           site = link.cluster](const Result<SourceHomes>& theirs) {
       if (theirs && ring::merged(sites().homes, theirs->homes) != sites().homes) return adopt({theirs->homes});
-      if (!theirs)
-        reply_.warnings.push_back(fmt::format("Site {} cannot be asked whether it has taken over by force: {}.", name,
-                                              theirs.error().message));
+      if (theirs) return advance();
+      const bool overrides = request_.force && (request_.from.empty() || request_.from == name);
+      if (overrides) unasked_ = site;
+      reply_.warnings.push_back(
+          fmt::format("Site {} cannot be asked whether it has taken over by force: {}. If it has, {}.", name,
+                      theirs.error().message,
+                      overrides ? "its atomic writes that have not crossed are lost"
+                                : "this site's atomic writes will be discarded, unless you take over with --force"));
       advance();
     };
     call_homes(runner_, source_of(link), {}, on_homes);
+  }
+
+  /// Takes this site's own buckets over from a site that may have taken them unnoticed.
+  void renew_claims() {
+    const auto is_own = [this](const ring::Home& home) { return home.is_open_at(runner_.ring().cluster()); };
+    if (std::ranges::none_of(homes_of(sites().homes, request_.buckets), is_own)) return finish();
+    reply_.changed = reply_.forced = true;
+    take_over(*unasked_, 0);
   }
 
   const ring::Sites& sites() const { return runner_.ring().policy().sites; }
@@ -277,14 +280,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
 
   /// Returns the home of a requested bucket that this site cannot write.
   std::optional<ClusterId> next_site() const {
-    const ring::Homes& homes = sites().homes;
-    std::vector<ring::Home> requested;
-    for (const Bytes& bucket : request_.buckets) requested.push_back(homes.of(bucket));
-    if (requested.empty()) {
-      requested.push_back(homes.others);
-      for (const auto& [bucket, home] : homes.buckets) requested.push_back(home);
-    }
-    for (const ring::Home& home : requested)
+    for (const ring::Home& home : homes_of(sites().homes, request_.buckets))
       if (moves(home)) return home.site;
     return std::nullopt;
   }
@@ -305,12 +301,18 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
           fmt::format("If {} is only cut off, stop its clients: it takes atomic writes until it "
                       "hears of this, and then discards them.",
                       name));
-      take(site, copied.version_max);
+      take_over(site, copied.version_max);
     });
   }
 
-  void take(ClusterId site, std::uint64_t version_max = 0) {
-    adopt({with_moved(sites().homes, request_.buckets, site, runner_.ring().cluster(), version_max), sites().homes});
+  /// `version_max` is that of wire::Copied.
+  void take_over(ClusterId site, std::uint64_t version_max) {
+    const ring::Homes& homes = sites().homes;
+    const ring::Home next = homes.failover_to(runner_.ring().cluster(), runner_.view().time.earliest.unix_ms);
+    // Versions that were far ahead of the clock need a lead too.
+    const std::uint64_t floor =
+        std::max(version_max, homes.version_floor) + wire::atomic_version_at(ring::lead_per_failover_ms);
+    adopt({with_floor(with_failover(homes, request_.buckets, site, next), floor), homes});
   }
 
   void adopt(ring::HomesChange change) {
@@ -327,8 +329,9 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   Instant deadline_ = runner_.now() + request_.timeout.value_or(promotion_timeout);
   port::PromoteReply reply_;
   std::size_t asked_links_{};
-  std::set<Bytes> with_keys_;  ///< the buckets that have atomic keys or items here
-  std::set<Bytes> hidden_;     ///< see hides_items()
+  std::optional<ClusterId> unasked_;  ///< a site that confirm() has not reached, and that `force` overrides
+  std::set<Bytes> with_keys_;         ///< the buckets that have atomic keys or items here
+  std::set<Bytes> hidden_;            ///< see hides_items()
 };
 
 bool knows_site(const ring::Sites& sites, const std::string& name) {

@@ -8,7 +8,8 @@ namespace starling::sites::homes {
 
 Selection::Selection(const ring::Homes& homes, ClusterId site) {
   const auto selected = [site](ring::Home home) {
-    return home.site == site ? ring::Home{home.term, site} : ring::Home();
+    home.moving = false;
+    return home.site == site ? home : ring::Home();
   };
   homes_.others = selected(homes.others);
   for (const auto& [bucket, home] : homes.buckets) homes_.set(bucket, selected(home));

@@ -130,6 +130,9 @@ ExitCode promote_site(Session& session, api::Client& client, const LinkArguments
   }
   const auto promoted = links_of(session, client).promote(options);
   if (!promoted) return report_link_error(promoted.error());
+  if (!promoted->changed && !options.from.empty())
+    return print_link_result(session, *promoted,
+                             fmt::format("No bucket has its home at {}, as far as this site knows.", options.from));
   if (!promoted->changed) return print_link_result(session, *promoted, "This site was the home already.");
   return print_with_homes(
       session, client, *promoted,
