@@ -74,6 +74,9 @@ class Backup {
                    const ReadOptions& options, Callback<StoredPage> then);
   /// Records a complete backup that began so long ago, for Status::backup_age.
   Result<void> finished(std::chrono::milliseconds age, std::chrono::milliseconds timeout = {});
+  /// Gives all later atomic writes higher versions than a new key gets at this time, in ms since 1970. It needs release
+  /// 0.6.0 and the role admin.
+  Result<void> raise_versions(std::uint64_t time_ms, std::chrono::milliseconds timeout = {});
   /// Deletes the values that WriteOptions::context covers.
   void remove(std::string_view key, const WriteOptions& options, Callback<Written> then);
   /// Returns the state of the item's key, as a put does whose condition failed.

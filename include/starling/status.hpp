@@ -263,6 +263,8 @@ struct NodeInfo {
   bool ready{};
   std::uint64_t time_ms{};  ///< the cluster's time in ms since 1970; zero before release 0.4.0
   Level r{}, w{};           ///< its `quorum.read` and `quorum.write`; Level() before release 0.5.0
+  /// How far the versions of atomic keys are ahead of that time, as after a failover between linked sites.
+  std::chrono::milliseconds version_lead{};
 
   using Bindings = BoundMembers<&NodeInfo::id, &NodeInfo::name, &NodeInfo::cluster_id, &NodeInfo::peer_address,
                                 &NodeInfo::client_address, &NodeInfo::generation, &NodeInfo::ready, &NodeInfo::time_ms,

@@ -36,10 +36,17 @@ Error not_home(const ring::Key& key, const ring::Ring& ring) {
 
 std::uint64_t version_above_former_homes(const ring::Key& key, const ring::Ring& ring, const ClusterTime& time) {
   const ring::Homes& homes = ring.policy().sites.homes;
-  if (homes.others.term == 0 || planted(Bug::version_ignores_term)) return 0;
+  if ((homes.others.term == 0 && homes.version_floor == 0) || planted(Bug::version_ignores_term)) return 0;
   const std::uint64_t lead_ms = homes.of(key.bucket()).failovers * ring::lead_per_failover_ms;
   if (lead_ms == 0 && homes.version_floor == 0) return 0;
   return initial_version(homes.version_floor + 1, {.earliest = {time.earliest.unix_ms + lead_ms}});
+}
+
+std::uint64_t version_lead_ms(const ring::Ring& ring, WallTime now) {
+  const ring::Homes& homes = ring.policy().sites.homes;
+  const std::uint64_t floor_ms = homes.version_floor / wire::atomic_version_at(1);
+  const bool is_floor_ahead = now.unix_ms != 0 && floor_ms > now.unix_ms;
+  return std::max(homes.longest_lead_ms(), is_floor_ahead ? floor_ms - now.unix_ms : 0);
 }
 
 bool may_be_overtaken(const Register& state, const Operation& copy, std::uint64_t age_ms, const ClusterTime& time) {

@@ -25,6 +25,8 @@ Error not_home(const ring::Key& key, const ring::Ring& ring);
 
 /// Returns a version that exceeds those of the key's former homes, or 0 if it has had none.
 std::uint64_t version_above_former_homes(const ring::Key& key, const ring::Ring& ring, const ClusterTime& time);
+/// Returns how far that version is ahead of the clock, at most. `now` is zero if the time is unknown.
+std::uint64_t version_lead_ms(const ring::Ring& ring, WallTime now);
 
 /// Returns whether another puller may have stored a later state than this copy, which was requested `age_ms` ago.
 /// `time.latest` must be known.

@@ -10,6 +10,7 @@
 #include "backup/back_up_keys.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_users.hpp"
+#include "backup/version_lead.hpp"
 
 namespace starling::backup {
 namespace {
@@ -176,6 +177,13 @@ Outcome<> back_up_buckets(const Environment& environment, Metadata& metadata) {
   return {};
 }
 
+Outcome<> back_up_version_lead(const Environment& environment, Metadata& metadata) {
+  const auto lead = read_version_lead(environment);
+  if (!lead) return std::unexpected(lead.error());
+  metadata.version_lead = *lead;
+  return {};
+}
+
 Outcome<> back_up_users(const Environment& environment, const std::string& directory, Metadata& metadata) {
   const auto users = api::Users(environment.client).list(outage_timeout);
   // Open and older nodes do not support users. A node that is being secured gives its data to anybody, but not its
@@ -222,6 +230,7 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (taken) taken = back_up_keys(environment, options, *base, *metadata, reader);
   if (taken) taken = back_up_buckets(environment, *metadata);  // they may have changed meanwhile
   if (taken) taken = save_encrypted_buckets(directory, *metadata);
+  if (taken) taken = back_up_version_lead(environment, *metadata);
   if (taken) taken = back_up_users(environment, directory, *metadata);
   if (!taken) {
     observer.note(resume_advice(directory, *metadata));

@@ -11,6 +11,7 @@
 #include "backup/export_file.hpp"
 #include "backup/export_lines.hpp"
 #include "backup/saved_atomic.hpp"
+#include "backup/version_lead.hpp"
 #include "client/atomic_type.hpp"
 #include "client/cluster_view.hpp"
 #include "format/item.hpp"
@@ -347,6 +348,9 @@ Outcome<> export_keys(const Environment& environment, const ExportOptions& optio
     if (auto possible = check_lists_all_buckets(environment.client); !possible) return possible;
   environment.note_save_level();
   if (auto planned = plan_items(environment, options.file, *state); !planned) return planned;
+  const auto lead = read_version_lead(environment);
+  if (!lead) return std::unexpected(lead.error());
+  state->header.version_lead = *lead;
   auto file = ExportWriter::open(options.file, options.keys, state->offset);
   if (!file) return std::unexpected(file.error());
   Export job(environment, *std::move(file), *state);

@@ -100,6 +100,7 @@ Read<ExportLine> read_header(const Json& json) {
                              json[header_field].dump(), version, items_version));
   if (const auto cluster = json.find("cluster"); cluster != json.end() && cluster->is_string())
     header.cluster = cluster->get<std::string>();
+  header.version_lead = std::chrono::milliseconds(number_of(json, "version_lead_ms"));
   if (!json.contains("buckets")) return header;
   auto buckets = array_of(json["buckets"], "buckets");
   if (!buckets) return std::unexpected(std::move(buckets).error());
@@ -241,6 +242,7 @@ std::string describe(const Json::parse_error& error, std::string_view text) {
 std::string line_of(const ExportHeader& header) {
   std::string line =
       fmt::format(R"({{"{}":{},"cluster":"{}")", header_field, header.items ? items_version : version, header.cluster);
+  if (header.version_lead.count() > 0) line += fmt::format(R"(,"version_lead_ms":{})", header.version_lead.count());
   if (header.buckets) {
     line += R"(,"buckets":)";
     append_array(line, *header.buckets);

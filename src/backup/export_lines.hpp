@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <expected>
@@ -19,6 +20,7 @@ struct ExportHeader {
   std::string cluster;                              ///< its id
   std::optional<std::vector<std::string>> buckets;  ///< none: all
   bool items{};                                     ///< they come first, and older programs refuse the export
+  std::chrono::milliseconds version_lead{};         ///< see backup/version_lead.hpp
   friend bool operator==(const ExportHeader&, const ExportHeader&) = default;
 };
 

@@ -11,6 +11,7 @@
 #include "backup/core/steps.hpp"
 #include "backup/import_input.hpp"
 #include "backup/key_import.hpp"
+#include "backup/version_lead.hpp"
 #include "starling/buckets.hpp"
 
 namespace starling::backup {
@@ -120,7 +121,8 @@ class Import {
                                    records_.unit(), line_, quote_key(item.collection), *reason));
   }
 
-  void take(const ExportHeader&) {
+  void take(const ExportHeader& header) {
+    restore_version_lead(environment_, header.cluster, header.version_lead);
     if (std::exchange(awaits_trailer_, true)) report_truncated(line_ - 1);
     keys_ = items_ = 0;
   }

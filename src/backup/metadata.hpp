@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <ctime>
 #include <filesystem>
@@ -71,6 +72,8 @@ struct Metadata {
   security::Fingerprints recipients{};  ///< of the public keys that the files are encrypted to
   FileKeys keys{};                      ///< that this run was given; never saved
   bool collections{};                   ///< some file has an item, live or deleted; saved before that file is
+  /// See backup/version_lead.hpp.
+  std::chrono::milliseconds version_lead{};
 
   /// Returns a hash that identifies a finished backup with its chain.
   std::string id() const;

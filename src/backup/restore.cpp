@@ -15,6 +15,7 @@
 #include "backup/find_origin.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
+#include "backup/version_lead.hpp"
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
 
@@ -316,7 +317,10 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   DefaultsByBucket declared = *defaults;
   if (auto done = declare_atomic_items(environment, chain.front().metadata, options, declared); !done) return done;
   if (auto same = check_item_kinds(environment, chain, options, declared); !same) return same;
-  if (!options.dry_run) defaults = std::move(declared);
+  if (!options.dry_run) {
+    defaults = std::move(declared);
+    restore_version_lead(environment, chain.front().metadata.cluster, chain.front().metadata.version_lead);
+  }
   const RestoreRule rule =
       rule_of(options, chain.front().metadata, environment.now_ms());  // asks a node, which callbacks cannot
   KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), *items, counts);

@@ -60,6 +60,12 @@ Result<void> Backup::finished(milliseconds age, milliseconds timeout) {
   return {};
 }
 
+Result<void> Backup::raise_versions(std::uint64_t time_ms, milliseconds timeout) {
+  auto call = client_.impl_->new_call(protocol::method("backup.raise_versions"), {time_ms}, {}, timeout);
+  if (const auto raised = client_.impl_->run<AnyResult>(std::move(call)); !raised) return raised.error();
+  return {};
+}
+
 void Backup::read_range(std::string_view handle, Range range, milliseconds timeout, Callback<std::string> then) {
   auto call = client_.impl_->new_call(protocol::method("kv.read"), {handle, range.from, range.length}, {}, timeout);
   client_.impl_->submit(std::move(call), std::move(then));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "admin/policy/users.hpp"
+#include "atomic/home_rules.hpp"
 #include "base/transfer_time.hpp"
 #include "health/judge/can_stop.hpp"
 #include "node/status.hpp"
@@ -175,6 +176,7 @@ void InquiryDispatch::operator()(port::SiteRequest&& request) {
 
 void InquiryDispatch::operator()(port::InfoRequest&&) {
   const ring::Ring* ring = rooms.ring();
+  const WallTime time = rooms.cluster ? rooms.cluster->clock.time().earliest : WallTime{};
   out.answer(client, port::InfoReply{.node = rooms.boot.node,
                                      .name = rooms.config.name,
                                      .cluster = ring ? ring->cluster() : ClusterId{},
@@ -182,7 +184,8 @@ void InquiryDispatch::operator()(port::InfoRequest&&) {
                                      .peer = rooms.config.peer,
                                      .client = rooms.config.client,
                                      .ready = rooms.life == Rooms::Life::ready,
-                                     .time = rooms.cluster ? rooms.cluster->clock.time().earliest : WallTime{}});
+                                     .time = time,
+                                     .version_lead_ms = ring ? atomic::version_lead_ms(*ring, time) : 0});
 }
 
 void InquiryDispatch::operator()(port::StatsRequest&&) {

@@ -272,6 +272,8 @@ struct InfoReply {
   Address client;
   bool ready{};
   WallTime time{};  ///< ClusterTime::earliest
+  /// See atomic::version_lead_ms().
+  std::uint64_t version_lead_ms{};
 };
 struct StatsReply {
   std::vector<std::pair<std::string, std::uint64_t>> counters;

@@ -33,6 +33,8 @@ inline constexpr Option token_ranges{.name = "ranges", .type = Type::opaque, .si
     .help = "Ascending pairs of a first and a last token, each of 8 bytes, little-endian; without it, all tokens"};
 inline constexpr Option backup_age_ms{.name = "age_ms", .type = Type::number, .since = "0.5.0",
     .help = "The time since the backup began"};
+inline constexpr Option version_time_ms{.name = "time_ms", .type = Type::number, .since = "0.6.0",
+    .help = "A time in milliseconds since 1970", .max = integer_max >> 10};
 
 inline constexpr Method backup_methods[]{
   {.name = "backup.read", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::reads,
@@ -48,6 +50,9 @@ inline constexpr Method backup_methods[]{
   {.name = "backup.finished", .since = "0.5.0", .permission = Permission::backup, .effect = Effect::idempotent,
    .target = Target::member, .help = "Record a complete backup, for the status",
    .options = {&backup_age_ms, &timeout_ms}, .result = "nil", .strict = true},
+  {.name = "backup.raise_versions", .since = "0.6.0", .permission = Permission::admin, .effect = Effect::idempotent,
+   .target = Target::cluster, .help = "Give all later atomic writes higher versions than a new key gets at this time",
+   .parameters = {&version_time_ms}, .options = {&timeout_ms}, .result = "PolicyChange", .strict = true},
   {.name = "backup.write", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Restore a stored state", .parameters = {&stored_key, &state},
    .options = {&rewind, &beside, &uncompressed, &w, &timeout_ms, &request_id}, .result = "Written"},

@@ -53,6 +53,8 @@ bool Homes::has_home_at(ClusterId site) const {
   return others.site == site || std::ranges::any_of(buckets, [&](const auto& one) { return one.second.site == site; });
 }
 
+std::uint64_t Homes::longest_lead_ms() const { return highest_counts(*this).failovers * lead_per_failover_ms; }
+
 Home Homes::handover_to(ClusterId site) const {
   const Home highest = highest_counts(*this);
   return {.term = highest.term + 1, .site = site, .failovers = highest.failovers};

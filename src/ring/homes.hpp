@@ -45,7 +45,7 @@ struct Home {
 struct Homes {
   Home others{};                                 ///< of the buckets without an entry
   std::map<Bytes, Home, std::less<>> buckets{};  ///< none equals `others`
-  /// New versions exceed this. It is the highest that a former home is known to have given a key.
+  /// New versions exceed this. It is the highest that a former home, or a restored cluster, may have given a key.
   std::uint64_t version_floor{};
 
   const Home& of(BytesView bucket) const {
@@ -56,6 +56,8 @@ struct Homes {
   /// Returns whether these homes were agreed with another site.
   bool is_shared() const { return others.site != ClusterId(); }
   bool has_home_at(ClusterId site) const;
+  /// Returns the lead of the bucket with the most failovers.
+  std::uint64_t longest_lead_ms() const;
   /// These return a claim that is greater than all present ones.
   Home handover_to(ClusterId site) const;
   Home failover_to(ClusterId site, std::uint64_t now_ms = 0) const;

@@ -274,6 +274,7 @@ void record_transfers(Recorder& record) {
   record("backup.get/full", rows, as<api::StoredState>);
   record("backup.summary/full", rows, as<std::vector<std::string>, results::Summaries>);
   record("backup.finished/bare", port::BackupReply{});
+  record("backup.raise_versions/bare", port::PolicyReply{});
 }
 
 Address address(int port) { return parse_address(fmt::format("127.0.0.1:{}", port)).value(); }
@@ -344,6 +345,7 @@ void record_status(Recorder& record) {
   record("hello/bare", port::InfoReply{bob});
   record("hello/full", info, nullptr, {}, {.subject = "shop"});
   record("node.info/bare", port::InfoReply{bob}, as<api::NodeInfo>);
+  record("node.info/lead", port::InfoReply{.node = bob, .version_lead_ms = 4}, as<api::NodeInfo>);
   record("node.info/full", info, as<api::NodeInfo>, {},
          {.options = {.r = {QuorumLevel::Kind::all}, .w = {QuorumLevel::Kind::number, 2}}});
   record("node.stats/full", port::StatsReply{{{"gets", 1}, {"bytes", UINT64_MAX}}}, as<api::NodeStats>);

@@ -223,11 +223,19 @@ TEST_CASE_FIXTURE(HomesScene, "a promotion that is still running does not undo i
   CHECK_FALSE(refuses(0));
 }
 
-/// A cluster that is restored from a backup knows only the versions of the keys that existed. It goes by its clock.
+/// Restores site 1 into a new cluster. The backup lacks the free lock, and has only the lead of the versions.
 void check_version_in_new_cluster(HomesScene& scene) {
+  const auto info = [&](SiteIndex at) { return scene.request<port::InfoReply>(at, port::InfoRequest{}).value(); };
+  const std::uint64_t lead_ms = info(1).version_lead_ms;
+  scene.run_for(5s);
   const std::uint64_t token = scene.write(1, HomesScene::key("lock"));
   scene.erase(1, HomesScene::key("lock"));
   scene.add_site(SitesScene::small_site());
+  if (lead_ms > 0) {
+    const ring::Homes raised{.version_floor = wire::atomic_version_at(info(2).time.unix_ms + lead_ms)};
+    const auto change = ring::policy_change({.kind = ring::SitesChange::Kind::set_homes, .homes = {raised}});
+    REQUIRE(scene.request<port::PolicyReply>(2, port::PolicyRequest{change}));
+  }
   CHECK(scene.write(2, HomesScene::key("lock")) > token);
 }
 
@@ -237,8 +245,7 @@ TEST_CASE_FIXTURE(HomesScene, "a new cluster's versions exceed those of a site t
   check_version_in_new_cluster(*this);
 }
 
-// A known fault: a backup does not carry the lead of the versions.
-TEST_CASE_FIXTURE(HomesScene, "and those of a site that has taken them by force" * doctest::should_fail()) {
+TEST_CASE_FIXTURE(HomesScene, "and those of a site that has taken them by force") {
   link_all();
   isolate(0);
   succeeded(promote(1, {.all = true, .force = true}));

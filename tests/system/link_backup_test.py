@@ -1,7 +1,8 @@
-"""Backups of a standby, which has only copies of the atomic keys."""
+"""Backups of linked sites: of a standby with its copies of the atomic keys, and after a failover."""
 
 import harness
 import sites_harness
+from lab.cluster import Cluster
 
 
 class LinkBackup(sites_harness.SitesTest):
@@ -27,6 +28,36 @@ class LinkBackup(sites_harness.SitesTest):
         new.kvcli("bucket", "set", "jobs", "--items", "atomic")
         new.kvcli("restore", backup)
         self.assertIn("job", new.kvcli("item", "get", "queue", "first", "--bucket", "jobs").stdout)
+
+    def test_fencing_tokens_grow_in_a_new_cluster_after_a_failover(self):
+        def take_lock(site):
+            return int(site.kvcli("lock", "job", "--", "sh", "-c", "echo $STARLING_FENCING_TOKEN").stdout)
+
+        west, east = self.sites(size=1, secured=False)
+        east.link_from(west)
+        east.wait()
+        west.relay.cut()
+        east.kvcli("link", "promote", "--all", "--force")
+        east.put("key", "saved")
+        backup, export = self.root / "backup", self.root / "export"
+        east.kvcli("backup", backup)
+        token = take_lock(east)
+
+        restored = self.site("restored", size=1, secured=False)
+        restored.kvcli("restore", backup, "--dry-run")
+        self.assertLess(take_lock(restored), token)
+        restored.kvcli("restore", backup)
+        self.assertGreater(take_lock(restored), token)
+
+        restored.kvcli("export", export)
+        token = take_lock(restored)
+        imported = self.site("imported", size=1, secured=True)
+        imported.user = imported.key.add_user(imported.addresses(), "writer", "--write-all")
+        with self.assertRaisesRegex(AssertionError, "NOT raised.*role admin"):
+            Cluster.kvcli(imported, "import", export, as_user=True)
+        self.assertEqual(imported.values("key"), ["saved"])
+        imported.kvcli("import", export)
+        self.assertGreater(take_lock(imported), token)
 
 
 if __name__ == "__main__":

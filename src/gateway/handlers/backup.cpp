@@ -54,6 +54,12 @@ Action decode_backup_finished(Arguments& arguments, Options&) {
 
 void pack_recorded(wire::Packer& packer, const Call&, const Outcome&) { packer.pack_nil(); }
 
+Action decode_raise_versions(Arguments& arguments, Options& options) {
+  const ring::Homes raised{.version_floor = wire::atomic_version_at(arguments.number(protocol::version_time_ms))};
+  return op::Direct{port::PolicyRequest{
+      ring::policy_change({.kind = ring::SitesChange::Kind::set_homes, .homes = {raised}}), options.timeout}};
+}
+
 Action decode_backup_write(Arguments& arguments, Options& options) {
   ring::Key key = stored_key_of(arguments);
   Bytes state(arguments.bytes(protocol::state));
@@ -114,6 +120,7 @@ std::span<const Handler> backup_handlers() {
       {protocol::method("backup.read_ranges"), decode_backup_ranges},
       {protocol::method("backup.summary"), decode_backup_summary, pack_summaries},
       {protocol::method("backup.finished"), decode_backup_finished, pack_recorded},
+      {protocol::method("backup.raise_versions"), decode_raise_versions},
   };
   return handlers;
 }

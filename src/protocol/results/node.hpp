@@ -36,6 +36,8 @@ struct NodeInfo : Map {
     FIELD("time_ms", Time, unless_empty, "0.4.0", from.info.time.unix_ms, to.time_ms, "The cluster's clock");
     FIELD("r", Level, unless_empty, "0.5.0", from.defaults.r, to.r, "Its `quorum.read`");
     FIELD("w", Level, unless_empty, "0.5.0", from.defaults.w, to.w, "Its `quorum.write`");
+    FIELD("version_lead_ms", Duration, unless_empty, "0.6.0", from.info.version_lead_ms, to.version_lead,
+          "How far the versions of atomic keys are ahead of the clock, as after a failover");
   }
 };
 

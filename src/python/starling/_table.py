@@ -104,6 +104,7 @@ METHODS = {
     "backup.read_ranges": Method("reads", "replica", ranges="opaque", cursor="opaque", limit="number", r="level",
                                  timeout_ms="duration"),
     "backup.finished": Method("idempotent", "member", age_ms="number", timeout_ms="duration"),
+    "backup.raise_versions": Method("idempotent", "cluster", timeout_ms="duration"),
     "backup.write": Method("by_request_id", "replica", rewind="number", beside="flag", uncompressed="flag", w="level",
                            timeout_ms="duration", request_id="request_id"),
     "backup.get": Method("reads", "replica", r="level", timeout_ms="duration"),

@@ -108,7 +108,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
   void hand_over() {
     const ClusterId self = runner_.ring().cluster();
     // The versions of writes that the home has lost, as in a rollback, lie below that of its present time.
-    const std::uint64_t lead_ms = last_.homes.handover_to(self).failovers * ring::lead_per_failover_ms;
+    const std::uint64_t lead_ms = last_.homes.longest_lead_ms();
     const std::uint64_t floor = std::max(version_max_, wire::atomic_version_at(last_.time_ms + lead_ms));
     change_at_home(with_floor(with_handover(last_.homes, buckets_, home_.id, self), floor), &Handover::finish);
   }

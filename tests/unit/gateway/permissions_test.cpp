@@ -40,7 +40,7 @@ std::map<std::string, Names> expected_callers() {
       {"cluster.relabel cluster.regroup cluster.recover cluster.replicas cluster.reconcile", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
       {"cluster.finish_upgrade cluster.reclaim repair.now uploads.abort uploads.sweep bucket.set", ""},
-      {"user.add user.grant user.revoke user.rotate user.remove", ""}};
+      {"user.add user.grant user.revoke user.rotate user.remove backup.raise_versions", ""}};
   std::map<std::string, Names> callers;
   for (const auto& [names, users] : rows)
     for (const std::string& name : names) callers[name] = users;

@@ -126,7 +126,7 @@ struct SampleStore : TinyStore {
     if (name == "handle") return bin(signer().handle(manifest));
     if (name == "action") return bin("clear");
     if (name == "token_hash") return bin(Bytes(64, 'a'));
-    if (Names("offset length partition integer ttl_ms version replicas").contains(name)) return {"\x05"};
+    if (Names("offset length partition integer ttl_ms time_ms version replicas").contains(name)) return {"\x05"};
     return bin("film");
   }
 

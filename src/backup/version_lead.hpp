@@ -1,0 +1,19 @@
+#pragma once
+
+#include <chrono>
+#include <string_view>
+
+#include "backup/environment.hpp"
+
+/// A new atomic key gets its version from the clock, so it exceeds the versions that a lost cluster gave to the same
+/// key. After a failover between sites, versions are ahead of the clock. Backups and exports carry that *lead*.
+namespace starling::backup {
+
+Outcome<std::chrono::milliseconds> read_version_lead(const Environment& environment);
+
+/// Raises the cluster's versions, unless it is the saved cluster or has at least its lead. Reports a failure, after
+/// which the job can go on.
+void restore_version_lead(const Environment& environment, std::string_view saved_cluster,
+                          std::chrono::milliseconds lead);
+
+}  // namespace starling::backup
