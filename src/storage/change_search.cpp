@@ -121,7 +121,6 @@ Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const
   };
   const bool is_cached =
       cache_.visit({page.partition, ChangeCache::Rows::plain}, partition.seen, partition.since, std::cref(note));
-  if (!is_cached) resync |= !partition.since.covers(partition.seen, reaped);
   if (resync || !is_cached) return walk(partition, command.bytes_max, resync);
 
   // A relayed write can take the place of a tombstone that is reaped here, and that the sink's readers lack.
@@ -160,7 +159,8 @@ Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> 
 
 Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::size_t bytes_max, bool resync) {
   // An old write can take the place of a reaped tombstone too.
-  ChangedRows page{.partition = partition.keys.partition, .reaped = partition.reaped.of_links(), .resync = resync};
+  ChangedRows page{.partition = partition.keys.partition, .reaped = partition.reaped.of_links()};
+  page.resync = resync || !partition.since.covers(partition.seen, page.reaped);
   causal::Seen& held = page.held.emplace();
   RowPage rows = plain_rows_of(partition.keys, changed_rows_max);
   rows.needs = [&](Token, const RowSummary& row) {

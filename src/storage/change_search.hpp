@@ -39,6 +39,7 @@ class ChangeSearch {
   /// Adds the keys' rows to the page, and returns how far it has come. It stops at a key without a row.
   Result<Result<ring::Key>> read_keys(std::vector<const ring::Key*> keys, const causal::Seen& known,
                                       std::size_t bytes_max, ChangedRows& page, bool& lacks_row);
+  /// Also resyncs if the reader may lack a reaped delete, because a walk cannot tell which dots those are.
   Result<Result<ChangedRows>> walk(const Partition& partition, std::size_t bytes_max, bool resync);
   /// Adds the row if it has a dot outside `known`.
   Result<RowPage::Verdict> take_row(const ring::Key& key, BytesView row, const causal::Seen& known,

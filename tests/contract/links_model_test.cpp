@@ -127,6 +127,8 @@ class SitesModel {
       link.reader = &any_of(link.source);
       link.puller = &any_of(link.sink);
       link.pass = {survey(*link.puller).seen, {id_of(link.sink)}, random_.below(3) == 0 ? 1U : 1000U};
+      for (const Link& other : links_)
+        if (other.sink == link.sink && !is_reliable_) link.pass->assumed_sites.push_back(id_of(other.source));
       return;
     }
     LinkPass& pass = *link.pass;

@@ -72,6 +72,24 @@ FOR_EACH_DISK("a row that a link has brought does not go back, but on to a third
   CHECK(LinkPass().read(sink).rows.size() == 2);
 }
 
+FOR_EACH_DISK("a reaped delete from a third site that the sink also reaches is not skipped") {
+  auto [source, sink, third] = LinkedShards();
+  constexpr ClusterId third_site{3};
+  replace_value(source, "a", "1");
+  pull_link(sink, source);
+  replace_value(source, "a", "2");
+  pull_link(third, source);
+  const causal::Dot tombstone = remove(third, "a").dot;
+  pull_link(source, third, third_site);
+  build(source);
+  REQUIRE(reap(source, {}).reaped == 1);
+
+  LinkPass pass{.since = survey(sink).seen, .assumed_sites = {third_site}};
+  pass.read(source);
+  REQUIRE(pass.offer.seen.contains(tombstone));
+  CHECK((pass.held || pass.offer.required.contains(tombstone)));
+}
+
 FOR_EACH_DISK("a replica does not adopt the dot of its own site's chunk from another site") {
   auto [source, sink, other] = LinkedShards();
   storage::Put put = source.put_command("chunk", "bytes");

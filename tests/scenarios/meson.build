@@ -140,6 +140,10 @@ test('a late copy of an atomic key does not undo its delete', kvsim, args: ['--s
 test('a rolled-back node cannot verify the contexts of a secret that it lacks', kvsim,
   args: ['--sites', '--seed', '1799300001278'], suite: ['scenarios', 'deep'], timeout: 300)
 
+# The source has just got the delete from a third site, and reaps it while the sink's link is suspended.
+test('a relayed delete that is reaped at once reaches the sink', kvsim, args: ['--sites', '--seed', '1799300001943'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # One node is lost for good, and another recovers because it has moved to a new disk.
 test('a linked site recovers once its lost member is removed', kvsim, args: ['--sites', '--seed', '1799300003065'],
   suite: ['scenarios', 'deep'], timeout: 300)
