@@ -153,6 +153,9 @@ TEST_CASE_FIXTURE(HomesScene, "a forced promotion states the loss, and the forme
   const auto refused = promote(1);
   REQUIRE_FALSE(refused);
   CHECK(refused.error().message.contains("may lose its atomic writes of the last"));
+  // Several sites are asked one after the other, so the figure that compares them must not grow meanwhile.
+  const auto since = [](const std::string& message) { return message.substr(message.find(", since ")); };
+  CHECK(since(promote(1).error().message) == since(refused.error().message));
   CHECK(succeeded(promote(1, {.from = Wan::name_of(0), .force = true})).forced);
 
   const std::uint64_t token = write(1, key("lock"));

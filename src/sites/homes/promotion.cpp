@@ -1,8 +1,10 @@
 #include "sites/homes/promotion.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ctime>
 #include <memory>
 #include <set>
 #include <utility>
@@ -165,8 +167,8 @@ class Handover : public std::enable_shared_from_this<Handover> {
 
 std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
   if (copied_ms == 0) return "any of its atomic keys, since the copies here are not known to be complete";
-  return fmt::format("its atomic writes of the last {} s, and the locks that they took or renewed",
-                     time.ago(copied_ms) / 1000 + 1);
+  return fmt::format("its atomic writes of the last {} s, since {:%F %T} UTC, and the locks that they took or renewed",
+                     time.ago(copied_ms) / 1000 + 1, fmt::gmtime(static_cast<std::time_t>(copied_ms / 1000)));
 }
 
 class Promotion : public std::enable_shared_from_this<Promotion> {
@@ -252,11 +254,13 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       if (theirs) return advance();
       const bool overrides = request_.force && (request_.from.empty() || request_.from == name);
       if (overrides) unasked_ = site;
+      const std::string consequence =
+          overrides
+              ? "its atomic writes that have not crossed are lost"
+              : fmt::format("this site's atomic writes will be discarded, unless you use --from {} --force", name);
       reply_.warnings.push_back(
           fmt::format("Site {} cannot be asked whether it has taken over by force: {}. If it has, {}.", name,
-                      theirs.error().message,
-                      overrides ? "its atomic writes that have not crossed are lost"
-                                : "this site's atomic writes will be discarded, unless you take over with --force"));
+                      theirs.error().message, consequence));
       advance();
     };
     call_homes(runner_, source_of(link), {}, on_homes);
