@@ -16,7 +16,7 @@ void restore_version_lead(const Environment& environment, std::string_view saved
                           std::chrono::milliseconds lead) {
   if (lead.count() <= 0) return;
   const auto present = environment.client.info();
-  if (present && (present->cluster_id == saved_cluster || present->version_lead >= lead)) return;
+  if (present && present->cluster_id == saved_cluster) return;
   const std::uint64_t time_ms = environment.now_ms() + static_cast<std::uint64_t>(lead.count());
   const auto raised = api::Backup(environment.client, 0).raise_versions(time_ms, outage_timeout);
   if (raised) return;

@@ -11,8 +11,8 @@ namespace starling::backup {
 
 Outcome<std::chrono::milliseconds> read_version_lead(const Environment& environment);
 
-/// Raises the cluster's versions, unless it is the saved cluster or has at least its lead. Reports a failure, after
-/// which the job can go on.
+/// Raises the versions of any cluster but the saved one. A lead of its own does not suffice, because that may be one
+/// bucket's. Reports a failure, after which the job can go on.
 void restore_version_lead(const Environment& environment, std::string_view saved_cluster,
                           std::chrono::milliseconds lead);
 

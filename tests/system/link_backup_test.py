@@ -49,6 +49,17 @@ class LinkBackup(sites_harness.SitesTest):
         restored.kvcli("restore", backup)
         self.assertGreater(take_lock(restored), token)
 
+        # A failover of another bucket has given this cluster a lead too, but not in the lock's bucket.
+        mixed, north = (self.site(name, size=1, secured=False) for name in ("mixed", "north"))
+        north.link_from(mixed)
+        north.kvcli("link", "suspend", "mixed")
+        north.kvcli("link", "promote", "other", "--force")
+        north.kvcli("link", "resume", "mixed")
+        harness.wait_until(lambda: "other" in mixed.kvcli("link", "list").stdout, "the failover is known")
+        self.assertLess(take_lock(mixed), token)
+        mixed.kvcli("restore", backup)
+        self.assertGreater(take_lock(mixed), token)
+
         restored.kvcli("export", export)
         token = take_lock(restored)
         imported = self.site("imported", size=1, secured=True)
