@@ -4,7 +4,7 @@
 name: container
 
 x-image: &image
-  image: ${STARLING_IMAGE:-starling:0.6.0}
+  image: ${STARLING_IMAGE:-starling:0.7.0}
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

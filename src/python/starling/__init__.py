@@ -22,7 +22,7 @@ from ._values import (Atomic, BucketSize, BucketSizes, Counter, ItemChange, Larg
                       Value, Written)
 from ._watch import AsyncWatch, Watch
 
-__version__ = "0.6.0"
+__version__ = "0.7.0"
 __all__ = ["AsyncBucket", "AsyncClient", "AsyncCollection", "AsyncFeed", "AsyncFile", "AsyncFollower", "AsyncItemWatch",
            "AsyncLock", "AsyncMirror", "AsyncWatch", "Atomic", "BatchFailed", "Bucket", "BucketSize", "BucketSizes",
            "Client", "Collection", "Counter", "Error", "Feed", "FeedBatch", "FeedChange", "File", "Follower", "InDoubt",

@@ -44,7 +44,7 @@ TEST_CASE("hello tells who answers") {
   TestClient client;
   CHECK(client.answer_to(1, "hello", array(map("client", "me"))).empty());
   CHECK(client.answer_with(port::InfoReply{.node = NodeId{0xabc}, .cluster = ClusterId{}}) ==
-        R"([1,1,null,{"server":"starling","version":"0.6.0","protocol":1,"cluster_id":"","node":"0000000000000abc",)"
+        R"([1,1,null,{"server":"starling","version":"0.7.0","protocol":1,"cluster_id":"","node":"0000000000000abc",)"
         R"("features":["errors.map","kv.scan","request_id","cluster.init","repair.status","cluster.join","kv.upload",)"
         R"("kv.touch","atomic.get","bucket.set","kv.retry_age","atomic.watch","clock","user.expires","item.query",)"
         R"("item.atomic"]}])");
@@ -319,7 +319,7 @@ TEST_CASE("info and stats are maps, and no integer reaches 2^53") {
                                            .client = {},
                                            .ready = true}) ==
         R"([1,1,null,{"node":"0000000000000001","name":"n1","cluster_id":"0000000000000002","generation":3,)"
-        R"("peer":"","client":"","ready":true,"version":"0.6.0"}])");
+        R"("peer":"","client":"","ready":true,"version":"0.7.0"}])");
   client.call(2, "node.stats", array(map()));
   CHECK(client.answer_with(port::StatsReply{.counters = {{"reads", 5}, {"huge", UINT64_MAX}}}) ==
         R"([1,2,null,{"reads":5,"huge":9007199254740991}])");
