@@ -121,6 +121,23 @@ TEST_CASE("a failed or damaged background read stops the shard, and all parked c
   }
 }
 
+TEST_CASE("a read-ahead that failed while nobody needed it does not stop the shard once the disk works again") {
+  constexpr int keys = 8;
+  ColdShard cold(keys, 100'000);
+  CHECK(cold.turn({Scan{.last = end_of_ring, .rows_max = 1, .bytes_max = 1'000'000}}).empty());
+  REQUIRE(cold.started.size() == 2);  // the first row, and those after it
+  cold.mount.troubles().plan({.mishap = sim::vfs::Mishap::read_error, .nth = 1 + cold.started[1]->count()});
+  cold.finish_reads();
+  REQUIRE(cold.mount.troubles().struck() == 1);
+  REQUIRE(cold.turn() == std::vector{1});
+  REQUIRE(cold.answers.at(1));
+
+  for (int key = 0; key < keys; ++key) {
+    const auto answer = cold.shard->read(Get{{}, cold.key(key)});
+    CHECK_MESSAGE(answer, (answer ? "" : answer.error().message));
+  }
+}
+
 TEST_CASE("a page of items waits once, as a request, and reads only what it needs") {
   constexpr std::size_t value_bytes = 10'000;
   ColdShard cold(0);

@@ -15,8 +15,8 @@ namespace starling::storage::log {
 /// Bulk work reads past the page cache, which stays with what requests need.
 enum class Reader : std::uint8_t { request, bulk };
 
-/// The places of the log that other threads are reading, or have read. The bytes at a place never change, so nothing
-/// here becomes stale.
+/// The places of the log that other threads are reading, or have read. The bytes at a place never change, so only an
+/// error here can become stale.
 class BackgroundReads {
  public:
   struct Wanted {

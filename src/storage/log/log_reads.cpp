@@ -27,11 +27,12 @@ Result<> Log::read(const Place& place, Bytes& to, Reader reader) {
     to = known;
     return {};
   }
-  if (const auto found = background_.find(place, awaited_); found && (defers_reads() || !is_deferred(*found))) {
-    if (!*found) return std::unexpected(found->error());
+  const auto found = background_.find(place, awaited_);
+  if (found && *found) {
     to = **found;
     return {};
   }
+  if (found && is_deferred(*found) && defers_reads()) return deferred();
   // Compactor::resume() reads an entry before it has checked that all segments are there.
   const auto segment = segments_.find(place.segment);
   if (segment == segments_.end())
@@ -39,7 +40,8 @@ Result<> Log::read(const Place& place, Bytes& to, Reader reader) {
   const auto file = open_file(segment->second);
   if (!file) return std::unexpected(file.error());
   resize_for_overwrite(to, place.size);
-  if (!defers_reads() || !may_lend_files()) return (*file)->read(place.offset, to);
+  // A background read may have failed long ago, or in another part of its range. Only a new attempt tells.
+  if (found || !defers_reads() || !may_lend_files()) return (*file)->read(place.offset, to);
   const bool uncached = reader == Reader::bulk && place.size >= large_bytes && !probe(**file, place);
   const auto got = uncached ? false : (*file)->try_read(place.offset, to);
   if (!got) return std::unexpected(got.error());
