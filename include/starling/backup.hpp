@@ -72,6 +72,9 @@ class Backup {
   /// Like read(), for the keys in some encoded token ranges. Atomic keys have their states.
   void read_ranges(std::uint32_t partition, std::string_view ranges, std::string_view cursor,
                    const ReadOptions& options, Callback<StoredPage> then);
+  /// Describes some member, for the cluster's time and version lead. Unlike Client::info(), it also works once the
+  /// nodes of ClientOptions::nodes have gone.
+  Result<NodeInfo> member_info(std::chrono::milliseconds timeout = {});
   /// Records a complete backup that began so long ago, for Status::backup_age.
   Result<void> finished(std::chrono::milliseconds age, std::chrono::milliseconds timeout = {});
   /// Gives all later atomic writes higher versions than a new key gets at this time, in ms since 1970. It needs release

@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "client/retry.hpp"
+#include "starling/backup.hpp"
 
 namespace starling::backup {
 
@@ -59,11 +60,15 @@ api::WriteOptions Environment::write_options(std::string bucket, std::string con
           .expires_ms = deadline};
 }
 
+api::Result<api::NodeInfo> Environment::member_info() const {
+  return api::Backup(client, 0).member_info(outage_timeout);
+}
+
 std::uint64_t Environment::now_ms() const {
   using namespace std::chrono;
   const auto ms_of = [](auto time) { return duration_cast<milliseconds>(time.time_since_epoch()); };
   if (!clock_offset) {
-    const std::uint64_t told = client.info().value_or(api::NodeInfo()).time_ms;
+    const std::uint64_t told = member_info().value_or(api::NodeInfo()).time_ms;
     clock_offset = (told != 0 ? milliseconds(told) : ms_of(system_clock::now())) - ms_of(steady_clock::now());
   }
   return static_cast<std::uint64_t>((ms_of(steady_clock::now()) + *clock_offset).count());

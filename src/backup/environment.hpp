@@ -68,6 +68,8 @@ struct Environment {
   api::ReadOptions read_options(std::string bucket = {}) const;
   api::WriteOptions write_options(std::string bucket = {}, std::string context = {}, std::uint64_t deadline = 0) const;
 
+  /// Describes some member, whether or not the node that the job was given is still one. Waits through an outage.
+  api::Result<api::NodeInfo> member_info() const;
   /// Returns the cluster's time, or this machine's if no node tells it. The first call asks a node, so it has to be
   /// made on the job's thread.
   std::uint64_t now_ms() const;

@@ -7,7 +7,7 @@
 namespace starling::backup {
 
 Outcome<std::chrono::milliseconds> read_version_lead(const Environment& environment) {
-  const auto info = environment.client.info();
+  const auto info = environment.member_info();
   if (!info) return cluster_error(info.error());
   return info->version_lead;
 }
@@ -15,7 +15,7 @@ Outcome<std::chrono::milliseconds> read_version_lead(const Environment& environm
 void restore_version_lead(const Environment& environment, std::string_view saved_cluster,
                           std::chrono::milliseconds lead) {
   if (lead.count() <= 0) return;
-  const auto present = environment.client.info();
+  const auto present = environment.member_info();
   if (present && present->cluster_id == saved_cluster) return;
   const std::uint64_t time_ms = environment.now_ms() + static_cast<std::uint64_t>(lead.count());
   const auto raised = api::Backup(environment.client, 0).raise_versions(time_ms, outage_timeout);

@@ -52,10 +52,9 @@ Result<ChangeReport> Client::change(const Change& change) {
   if (method.has(protocol::replica_count)) parameters.emplace_back(std::uint64_t{change.replicas});
   auto call = impl_->begin(method, parameters, {});
   call->request.add_all(change, Impl::terms_of(*call));
-  if (change.dry_run) {
-    call->effect = Effect::reads;
-    call->target = Target::cluster;
-  }
+  if (change.dry_run) call->effect = Effect::reads;
+  // The node that is asked to force a removal decides which side of a network partition survives.
+  if (change.dry_run || (change.kind == Change::Kind::remove && !change.force)) call->target = Target::cluster;
   return impl_->run<ChangeReport>(std::move(call));
 }
 

@@ -152,7 +152,9 @@ Endpoint* Router::best_connected(const Call& call) {
       Endpoint* endpoint = endpoints_[(first + i) % endpoints_.size()].get();
       if (anyone || endpoint->configured()) add(endpoint);
     }
-    if (candidates_.empty() && call.target == Target::cluster)
+    // A given node that has left, or has lost its disk, may run again without being a member.
+    const bool was_not_ready = call.last_error && call.last_error->code == api::ErrorCode::not_ready;
+    if ((candidates_.empty() || was_not_ready) && call.target == Target::cluster)
       for (const auto& endpoint : endpoints_) add(endpoint.get());
   }
   if (candidates_.size() <= call.attempts) out_of_nodes_ = true;

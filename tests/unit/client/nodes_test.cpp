@@ -2,6 +2,8 @@
 #include <latch>
 
 #include "scripts.hpp"
+#include "starling/backup.hpp"
+#include "starling/buckets.hpp"
 
 /// What becomes of calls where nodes are frozen, slow, moved, or of another cluster.
 namespace starling::client {
@@ -67,6 +69,39 @@ TEST_CASE("an idle client finds nodes that move one after the other") {
   wait_until([&] { return first->greetings() > 0; });
   second.reset();
   CHECK(client.get("k"));
+}
+
+/// Answers as a node of that cluster, or else as one that has yet to join.
+FakeNode::Script member_of(std::string cluster) {
+  return [cluster](std::string_view method, wire::Reader) {
+    if (method != "node.info") return FakeNode::error(cluster.empty() ? "NOT_READY" : "DENIED", "an answer");
+    return FakeNode::result([&](wire::Packer& out) {
+      out.pack_map(1);
+      wire::pack_str(out, "cluster_id");
+      wire::pack_str(out, cluster);
+    });
+  };
+}
+
+TEST_CASE("calls about the cluster go to a member once the given node has left") {
+  auto given = std::make_unique<FakeNode>("1", member_of(""));
+  FakeNode member("2", member_of("aa"));
+  given->set_ring(ring_of({{"2", member.address()}}));
+  api::Client client = client_of({given->address()}, {.timeout = 2s});
+  wait_until([&] { return member.greetings() > 0; });
+
+  SUBCASE("and runs again") {}
+  SUBCASE("and has exited") {
+    given.reset();
+    REQUIRE_FALSE(client.info());
+    using enum api::Change::Kind;
+    for (const api::Change::Kind kind : {join, leave, remove})
+      CHECK(client.change({.kind = kind, .nodes = {"3"}}).error().code == Code::denied);
+    CHECK(client.reconcile(std::vector<std::string>{"2"}).error().code == Code::denied);
+    CHECK(client.change({.kind = remove, .nodes = {"3"}, .force = true}).error().code == Code::connection_lost);
+  }
+  CHECK(api::Backup(client, 0).member_info().value().cluster_id == "aa");
+  CHECK(api::Buckets(client).list().error().code == Code::denied);
 }
 
 TEST_CASE("a client connects to the replica that it needs, which has no slow disk, and not to all members") {
