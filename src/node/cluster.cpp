@@ -95,6 +95,7 @@ void Cluster::on_stop(Instant now, port::Outbox& out) {
   atomic.on_stop(view(now), out);
   coordinator.on_stop(out);
   expiry.on_stop();
+  change_requests.on_stop(out);
   run(now, out, [&] {
     feed.server().on_stop();
     change_feed.on_stop();

@@ -142,6 +142,14 @@ void Conductor::abort(port::ClientToken client, Instant deadline, const Situatio
   outcomes_.push_back({client, std::unexpected(std::move(error.error()))});
 }
 
+void Conductor::withdraw_orders(const Error& why) {
+  std::erase_if(orders_, [&](const Order& order) {
+    const bool is_unknown = !order.abort && !order.proposed;
+    if (is_unknown) outcomes_.push_back({order.client, std::unexpected(why)});
+    return is_unknown;
+  });
+}
+
 // --- What follows from it ---------------------------------------------------------------------
 
 void Conductor::judge(const Situation& now, port::Outbox& out) {

@@ -72,6 +72,8 @@ class Conductor {
               OrderCheck check = {}, std::optional<ring::Requester> requester = {});
   void abort(port::ClientToken client, Instant deadline, const Situation& now, port::Outbox& out,
              std::optional<ring::Requester> requester = {});
+  /// Refuses the orders that were never proposed. No other node knows them, so they can be repeated elsewhere.
+  void withdraw_orders(const Error& why);
   std::vector<ChangeOutcome> take_outcomes() { return std::exchange(outcomes_, {}); }
 
   /// Returns the node's report on the present stage, unless it is from a ring after `epoch`.

@@ -29,6 +29,8 @@ void refuse(port::ClientToken client, Error error, port::Outbox& out) {
   out.answer(client, port::Failure{.error = std::move(error), .acked = {}});
 }
 
+Error stopping_error() { return {ErrorCode::not_ready, "this node is stopping; ask another node"}; }
+
 /// Which of the named nodes come, and which go.
 bool comes(Kind kind, std::size_t place) { return kind == Kind::join || (kind == Kind::replace && place == 1); }
 
@@ -187,8 +189,18 @@ void ChangeRequests::on_stored(port::Ticket ticket, const Result<storage::Answer
   const Asked& asked = measured.mapped();
   if (asked.request.force || asked.request.kind == Kind::rebalance) return begin(asked, view, out);
   if (asked.request.kind == Kind::reconcile) votes_.finish_pending(view.now, out);
-  reaches_.survey(view, out,
-                  [this, asked](const port::View& later, port::Outbox& effects) { begin(asked, later, effects); });
+  surveyed_.insert(std::move(measured));
+  reaches_.survey(view, out, [this, ticket](const port::View& later, port::Outbox& effects) {
+    if (auto surveyed = surveyed_.extract(ticket)) begin(std::move(surveyed.mapped()), later, effects);
+  });
+}
+
+void ChangeRequests::on_stop(port::Outbox& out) {
+  stopping_ = true;
+  for (const auto& [ticket, asked] : std::exchange(measured_, {})) refuse(asked.client, stopping_error(), out);
+  for (const auto& [ticket, asked] : std::exchange(surveyed_, {})) refuse(asked.client, stopping_error(), out);
+  for (const Asked& asked : std::exchange(invited_, {})) refuse(asked.client, stopping_error(), out);
+  changes_.conductor().withdraw_orders(stopping_error());
 }
 
 void ChangeRequests::begin(Asked asked, const port::View& view, port::Outbox& out) {
@@ -303,7 +315,7 @@ void ChangeRequests::after_step(const port::View& view, port::Outbox& out) {
     const Ordered ordered = std::move(ordered_[client]);
     ordered_.erase(client);
     if (!result) {
-      if (result.error().code == ErrorCode::not_ready)
+      if (result.error().code == ErrorCode::not_ready && !stopping_)
         result.error().message = why_not_begun(roster_, changes_, view.now);
       refuse(client, std::move(result.error()), out);
       continue;

@@ -37,6 +37,8 @@ class ChangeRequests {
   void on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out);
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, const port::View& view, port::Outbox& out);
   void after_step(const port::View& view, port::Outbox& out);
+  /// Refuses the changes that have not begun. Their clients would otherwise be left in doubt by the node's exit.
+  void on_stop(port::Outbox& out);
 
   const Reconciler& reconciler() const { return reconciler_; }
 
@@ -73,10 +75,12 @@ class ChangeRequests {
   PolicyAge& policy_age_;
   Reconciler reconciler_{roster_, changes_};
   std::map<port::Ticket, Asked> measured_;        ///< requests that wait for storage to say how much there is
+  std::map<port::Ticket, Asked> surveyed_;        ///< and then for the members' reports
   std::optional<std::uint64_t> partition_bytes_;  ///< when it was asked last
   std::uint64_t partition_keys_{};
   std::map<port::ClientToken, Ordered> ordered_;
   std::vector<Asked> invited_;  ///< requests that wait for a node to answer its invitation
+  bool stopping_{};
   port::Ticket timer_;
   topology::ChangeTickets tickets_{topology::ChangeTickets::Owner::requests};
 };

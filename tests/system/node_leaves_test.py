@@ -1,0 +1,95 @@
+"""Long commands finish although the only node that they were given leaves the cluster."""
+
+import json
+import os
+import subprocess
+
+import harness
+from lab.cluster import are_settled
+from lab.programs import program
+
+KEYS = 2000
+
+
+class NodeLeaves(harness.SystemTest):
+    def setUp(self):
+        super().setUp()
+        self.given, *self.others = self.cluster(4, cluster__partitions=16, transfer__grace="1s")
+        self.given.call("kv.mput", [[f"key{i}", os.urandom(500)] for i in range(KEYS // 2)], {})
+        self.given.call("kv.mput", [[f"key{i}", os.urandom(500)] for i in range(KEYS // 2, KEYS)], {})
+
+    def begin(self, *words, wrapper=(), **options):
+        """Starts kvcli at the node that will leave, and returns once it knows the ring."""
+        log = self.root / f"{words[0]}.log"
+        command = [*wrapper, program("kvcli"), "--verbose", "-n", self.given.settings["listen.client"], *words]
+        with log.open("w") as errors:
+            process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True, **options)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        process.log = log
+        self.wait_until(lambda: "the ring has epoch" in log.read_text(), log.read_text)
+        return process
+
+    def finish(self, process, text=None):
+        output = process.communicate(text, harness.PATIENCE)[0]
+        self.assertEqual(process.returncode, 0, process.log.read_text()[-3000:])
+        return output
+
+    def leave(self):
+        self.others[0].call("cluster.leave", self.given.name, {"timeout_ms": 60_000})
+        self.assertEqual(self.given.process.wait(harness.PATIENCE), 0)
+        self.wait_until(lambda: are_settled(self.others))
+
+    def back_up_while(self, event):
+        backup = self.begin("backup", self.root / "backup", "--rate", "64KB")
+        self.wait_until((self.root / "backup/backup.json").exists)
+        event()
+        self.assertIsNone(backup.poll(), "the backup ended too early for this test")
+        self.finish(backup)
+        self.assertEqual(json.loads((self.root / "backup/backup.json").read_text())["keys"], KEYS)
+
+    def test_a_backup(self):
+        self.back_up_while(self.leave)
+
+    def test_a_backup_beside_a_new_node_at_the_same_address(self):
+        def leave_and_start_empty():
+            self.leave()
+            self.given.settings |= {"node.data_dir": str(self.root / "empty"), "node.name": "empty"}
+            self.given.start()
+
+        self.back_up_while(leave_and_start_empty)
+
+    def test_an_import_goes_by_the_clusters_clock_and_not_by_its_own(self):
+        in_an_hour = self.given.call("node.info")[b"time_ms"] + 3_600_000
+        a_day_ahead = ["env", "FAKETIME=+1d", "FAKETIME_DONT_FAKE_MONOTONIC=1",
+                       "LD_PRELOAD=/usr/$LIB/faketime/libfaketime.so.1"]
+        importing = self.begin("import", "-", wrapper=a_day_ahead, stdin=subprocess.PIPE)
+        self.wait_until(lambda: importing.log.read_text().count("the ring has epoch") > 4)  # also the job's client
+        self.leave()
+        self.finish(importing, json.dumps({"key": "session", "values": ["v"], "expires_ms": [in_an_hour]}) + "\n")
+        self.assertEqual(self.others[0].call("kv.get", "session", {})[b"values"], [b"v"])
+
+    def test_reconciling_without_that_node(self):
+        wanted = ",".join(node.name for node in self.others)
+        self.assertIn("Reconciled", self.finish(self.begin("cluster", "reconcile", wanted, "--wait")))
+
+    def test_a_change_that_waits_for_its_leave(self):
+        new = self.node("new", cluster__seeds=self.others[0].peer, cluster__join="manual").start()
+        self.others[0].call("cluster.leave", self.given.name, {"timeout_ms": 60_000})
+        self.finish(self.begin("cluster", "join", new.peer, "--wait"))
+        self.assertTrue(are_settled([*self.others, new]))
+
+    def test_readers_and_a_lock(self):
+        feed = self.begin("-b", "later", "feed", "read")
+        items = self.begin("item", "watch", "chat", "--count", "1")
+        lock = self.begin("lock", "job", "--", "cat", stdin=subprocess.PIPE)
+        self.leave()
+        self.others[0].call("kv.put", "k", "v", {"bucket": "later"})
+        self.others[0].call("item.put", "chat", "1", "hello", {})
+        self.assertEqual(feed.stdout.readline(), "put\tkey\tlater\t\tk\tv\n")
+        self.assertEqual(self.finish(items), "1\thello\n")
+        self.assertEqual(self.finish(lock, "held\n"), "held\n")
+
+
+if __name__ == "__main__":
+    harness.main()
