@@ -90,7 +90,6 @@ bool Recovery::converge() {
   }
 }
 
-/// Follows the advice of the status, once. Nodes whose rings disagree on a partition exchange none of its keys.
 bool Recovery::resolve_two_rings() {
   for (HostIndex host = 0; host < world_.hosts() && !has_resolved_rings_; ++host) {
     if (!world_.host(host).ready() || world_.host(host).noticed(port::NoticeKind::rings_conflict) == 0) continue;

@@ -27,6 +27,9 @@ class Recovery {
 
   /// Ends the ring changes, and waits until the nodes have found each other. Returns whether they have.
   bool reunite();
+  /// Follows the advice of the status, once, if a node has reported two rings. Returns whether it did. Nodes whose rings
+  /// disagree on a partition exchange none of its keys, and erase none of its atomic keys.
+  bool resolve_two_rings();
   /// Reunites them if need be. What every replica holds in the end; nothing if it did not come so far.
   /// Calls `before_writes` once the replicas agree, because its own writes would hide a stale copy.
   Dump run(const std::function<void()>& before_writes = [] {});
@@ -38,7 +41,6 @@ class Recovery {
   bool find_each_other();
   bool read_everything();
   bool converge();
-  bool resolve_two_rings();
   bool write_everything();
   Op::Strength strongest(std::size_t key);
   bool insist(const std::function<OpId(HostIndex)>& operation);

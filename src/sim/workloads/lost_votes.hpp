@@ -25,6 +25,7 @@ class LostVotes {
   const std::map<std::size_t, Instant>& atomic_keys() const { return atomic_keys_; }
   /// Returns since when any vote may be lost, or `unbounded`.
   Instant since() const { return since_; }
+  bool has_split() const { return split_.has_value(); }
   /// Returns when the ring split, if no node could have prevented that and the nodes have reported it.
   std::optional<Instant> excused_split() const;
 
