@@ -76,7 +76,8 @@ kvcli = executable('kvcli', completion_scripts,
 
 kvsim = executable('kvsim',
   'kvsim/flags.cpp', 'kvsim/last_words.cpp', 'kvsim/main.cpp', 'kvsim/minimize.cpp', 'kvsim/plan.cpp',
-  'kvsim/progress.cpp', 'kvsim/report.cpp', 'kvsim/scale.cpp', 'kvsim/seeds.cpp', 'kvsim/smallest.cpp', 'kvsim/totals.cpp',
+  'kvsim/progress.cpp', 'kvsim/report.cpp', 'kvsim/scale.cpp', 'kvsim/scenario.cpp', 'kvsim/seeds.cpp',
+  'kvsim/smallest.cpp', 'kvsim/totals.cpp',
   implicit_include_directories: false,
   link_with: version,
   dependencies: [tools_include, sim, cli11, fmt, jemalloc, nlohmann_json, threads])

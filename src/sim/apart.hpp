@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@ struct Finding {
   std::string last_words;          ///< of ensure()
 
   bool clean() const { return rules.empty(); }
+  bool shares_rule_with(const Finding& other) const {
+    return std::ranges::find_first_of(rules, other.rules) != rules.end();
+  }
 };
 
 /// A broken invariant ends its process; here that is a finding like any other. For a program that

@@ -6,7 +6,6 @@
 #include <ranges>
 #include <utility>
 
-#include "sim/faults/faults.hpp"
 #include "sim/trial_cluster.hpp"
 #include "sim/world/connection.hpp"
 #include "sim/world/rings.hpp"
@@ -83,23 +82,32 @@ void ClusterRun::found() {
   poll();
 }
 
-std::vector<Fault> ClusterRun::draw_faults(Duration length) {
+Terrain ClusterRun::terrain() const {
   // The machine that may be lost can leave, and a second one if all replicas find a place without both.
   std::vector<HostIndex> leavers{forgetful_};
   if (setting_.hosts >= config_.replicas + 2) leavers.push_back((forgetful_ + 1) % setting_.hosts);
+  return {.hosts = setting_.hosts,
+          .spare = spare_,
+          .forgetful = forgetful_,
+          .reserves = reserves_,
+          .leavers = leavers,
+          .loses_state = setting_.loses_state,
+          .changes_replica_count = setting_.changes_replica_count,
+          .machines = config_.machines ? world_.config().machines : 0,
+          .keeps_state = setting_.rolls_back};
+}
+
+std::vector<Fault> ClusterRun::draw_faults(Duration length) {
   Random random = world_.random().fork();
-  const Terrain terrain{.hosts = setting_.hosts,
-                        .spare = spare_,
-                        .forgetful = forgetful_,
-                        .reserves = reserves_,
-                        .leavers = leavers,
-                        .loses_state = setting_.loses_state,
-                        .changes_replica_count = setting_.changes_replica_count,
-                        .machines = config_.machines ? world_.config().machines : 0,
-                        .keeps_state = setting_.rolls_back};
-  std::vector<Fault> faults = sim::draw_faults(random, terrain, world_.now(), length);
+  std::vector<Fault> faults = sim::draw_faults(random, terrain(), world_.now(), length);
   for (Fault& fault : faults) fault.site = world_.config().site;
   return faults;
+}
+
+std::optional<Fault> ClusterRun::build_fault(const FaultSpec& spec) const {
+  std::optional<Fault> fault = sim::build_fault(spec, terrain(), world_.now());
+  if (fault) fault->site = world_.config().site;
+  return fault;
 }
 
 void ClusterRun::start(Instant until) {
@@ -203,7 +211,8 @@ void ClusterRun::reunite() {
   const auto serves = [this](HostIndex host) { return world_.host(host).ready(); };
   const auto any_serves = [&] { return std::ranges::any_of(std::views::iota(HostIndex{0}, world_.hosts()), serves); };
   if (config_.sites && !setting_.ring_changes) world_.run_until(any_serves, config_.recovery);
-  if (!recovery_.reunite()) report(recovery_.violations(), result_.violations);
+  if (!recovery_.reunite()) return report(recovery_.violations(), result_.violations);
+  if (lost_votes_.has_split()) world_.run_until([this] { return recovery_.resolve_two_rings(); }, config_.recovery);
 }
 
 Dump ClusterRun::recover() {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/faults/faults.hpp"
 #include "sim/monitors/availability.hpp"
 #include "sim/monitors/conditions.hpp"
 #include "sim/monitors/deliveries.hpp"
@@ -44,6 +45,8 @@ class ClusterRun {
 
   void found();
   std::vector<Fault> draw_faults(Duration length);
+  /// Returns nothing if the fault cannot happen to this cluster.
+  std::optional<Fault> build_fault(const FaultSpec& spec) const;
   /// Schedules the clients, and this cluster's share of TrialResult::faults.
   void start(Instant until);
   /// Ends all faults, except that one node may be gone for good.
@@ -70,6 +73,7 @@ class ClusterRun {
   std::string operators_log() const { return maintenance_ ? maintenance_->log() : ""; }
 
  private:
+  Terrain terrain() const;
   void watch_host(HostIndex host);
   /// Polls the monitors from now on, for what goes wrong between two faults.
   void keep_polling();

@@ -9,7 +9,6 @@
 #include "base/printable.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/story.hpp"
-#include "sim/faults/site_faults.hpp"
 #include "sim/settling.hpp"
 #include "sim/world/rings.hpp"
 
@@ -65,13 +64,13 @@ LinkRun::LinkRun(SitesSetting setting, LinkedWorlds& worlds, std::vector<Violati
   if (!setting_.links_late) add_links();
 }
 
-std::vector<Fault> LinkRun::draw_faults(Duration length) {
+SiteTerrain LinkRun::terrain() {
   const auto promote = [this](SiteIndex site, bool force) {
     homes_.promote(site, force, [this, force](const Result<>& moved) {
       promoted_[force ? "promoted_by_force" : "promoted"] += moved ? 1 : 0;
     });
   };
-  return draw_site_faults(random_, worlds_, {setting_.links, setting_.rolls_back, promote}, length);
+  return {setting_.links, setting_.rolls_back, promote};
 }
 
 void LinkRun::start(Instant until) {

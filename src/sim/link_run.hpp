@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/dump.hpp"
+#include "sim/faults/site_faults.hpp"
 #include "sim/sites_setting.hpp"
 #include "sim/workloads/home_clients.hpp"
 
@@ -18,7 +19,8 @@ class LinkRun {
   /// The clusters must be founded. Links them, unless the setting leaves that for later.
   LinkRun(SitesSetting setting, LinkedWorlds& worlds, std::vector<Violation>& violations);
 
-  std::vector<Fault> draw_faults(Duration length);
+  std::vector<Fault> draw_faults(Duration length) { return draw_site_faults(random_, worlds_, terrain(), length); }
+  std::optional<Fault> build_fault(const FaultSpec& spec) { return build_site_fault(spec, worlds_, terrain()); }
   void start(Instant until);
   /// Completes or takes back what the operator began. Each site must have recovered. Returns false after a violation.
   bool resume();
@@ -36,6 +38,7 @@ class LinkRun {
   std::string text() const;
 
  private:
+  SiteTerrain terrain();
   void keep_adding(Duration pause);
   void keep_waiting(Route route);
   /// Repeats an attempt until it succeeds. If that takes too long, reports a violation of `rule` and returns false.

@@ -36,7 +36,8 @@ class PressureTrial {
                 .hosts = kind_ == Pressure::hung_replica ? 5U : replicas + (kind_ == Pressure::join),
                 .spare = kind_ == Pressure::join,
                 .engine = EngineKind::memory,
-                .node = {}}),
+                .node = {},
+                .schedule = config.schedule}),
         round_trip_(world_.random().chance(1, 2) ? 0ms : 1ms * static_cast<int>(world_.random().below(301))),
         load_(world_, {.hosts = {0, 1, 2}, .value_bytes = 256, .timeout = 1350ms + 4 * round_trip_}) {
     result_.seed = config.seed;

@@ -178,7 +178,12 @@ class Scaling {
   }
 
   TrialConfig config_;
-  World world_{{.seed = config_.seed, .hosts = hosts, .spare = hosts, .engine = config_.engine, .node = small_node()}};
+  World world_{{.seed = config_.seed,
+                .hosts = hosts,
+                .spare = hosts,
+                .engine = config_.engine,
+                .node = small_node(),
+                .schedule = config_.schedule}};
   Random random_ = world_.random().fork();
   bool kills_early_ = config_.seed % 3 == 0;
   bool has_atomics_ = config_.seed % 4 == 1;

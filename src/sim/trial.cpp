@@ -18,12 +18,18 @@ namespace starling::sim {
 
 namespace {
 
+bool draws_faults(const TrialConfig& config) { return !config.maintenance && !config.pressure && !config.scaling; }
+
 class Trial {
  public:
-  explicit Trial(const TrialConfig& config) : config_(config) { config.sites ? found_sites() : found_alone(); }
+  explicit Trial(const TrialConfig& config) : config_(config) {
+    result_.seed = config.seed;
+    config.sites ? found_sites() : found_alone();
+  }
 
   TrialResult run() {
-    if (!config_.maintenance) result_.faults = draw();
+    if (draws_faults(config_)) result_.faults = draw();
+    if (!is_sound()) return std::move(result_);
     break_things();
     recover();
     conclude();
@@ -35,18 +41,50 @@ class Trial {
     std::vector<Fault> drawn = links_ ? links_->draw_faults(length_of(config_)) : std::vector<Fault>();
     for (ClusterRun& cluster : clusters_)
       std::ranges::move(cluster.draw_faults(length_of(config_)), std::back_inserter(drawn));
+    for (Fault& fault : drawn) name_site(fault);
+    if (!config_.faults.empty()) drawn = build_faults();  // after the draw, which the seed's later choices follow
     std::ranges::stable_sort(drawn, {}, &Fault::begins);
     std::map<std::size_t, Fault> chosen;
     for (std::size_t number = 0; number < drawn.size(); ++number) {
       Fault& fault = drawn[number];
-      if (links_) fault.what = fmt::format("site {}: {}", fault.site, fault.what);
       if ((!config_.only || config_.only->contains(number)) && fault.begins < world().now() + lasting())
         chosen.emplace(number, std::move(fault));
     }
     return chosen;
   }
 
+  std::vector<FaultSpec> fault_specs() {
+    std::vector<FaultSpec> specs;
+    for (const auto& [number, fault] : draw()) specs.push_back(spec_of(fault, world().now()));
+    return specs;
+  }
+
  private:
+  std::optional<Fault> build_fault(const FaultSpec& spec) {
+    if (is_site_fault(spec.kind)) return links_ ? links_->build_fault(spec) : std::nullopt;
+    return spec.site < clusters_.size() ? clusters_[spec.site].build_fault(spec) : std::nullopt;
+  }
+
+  std::vector<Fault> build_faults() {
+    std::vector<Fault> faults;
+    for (const FaultSpec& spec : config_.faults) {
+      std::optional<Fault> fault = build_fault(spec);
+      if (fault) name_site(*fault);
+      const std::string description = fault ? spec_of(*fault, world().now()).description : "";
+      if (fault && (spec.description.empty() || spec.description == description))
+        faults.push_back(*std::move(fault));
+      else
+        result_.violations.push_back(
+            {"scenario", fmt::format("the fault '{}' {}: correct its numbers", to_text(spec),
+                                     fault ? "would be '" + description + "'" : "cannot happen in this cluster")});
+    }
+    return faults;
+  }
+
+  void name_site(Fault& fault) const {
+    if (links_) fault.what = fmt::format("site {}: {}", fault.site, fault.what);
+  }
+
   /// Any world runs all of them.
   World& world() { return clusters_.front().world(); }
   Duration lasting() const { return config_.stop_after.value_or(length_of(config_)); }
@@ -147,7 +185,6 @@ class Trial {
 
   void count() {
     if (links_) links_->count(result_.paths);
-    result_.seed = config_.seed;
     result_.events = world().agenda().done();
     result_.simulated = world().now().since_start;
     for (const Op& op : history_.ops) {
@@ -185,10 +222,19 @@ TrialResult run_trial(const TrialConfig& config) {
   mallopt(M_MMAP_MAX, 0);
   mallopt(M_TRIM_THRESHOLD, 1 << 30);
 #endif
-  if (config.scaling) return run_scaling(config);
-  return config.pressure ? run_under_pressure(config) : Trial(config).run();
+  TrialResult result = config.scaling    ? run_scaling(config)
+                       : config.pressure ? run_under_pressure(config)
+                                         : Trial(config).run();
+  result.schedule = config.schedule;
+  return result;
 }
 
-std::map<std::size_t, Fault> faults_of(const TrialConfig& config) { return Trial(config).draw(); }
+std::map<std::size_t, Fault> faults_of(const TrialConfig& config) {
+  return draws_faults(config) ? Trial(config).draw() : std::map<std::size_t, Fault>();
+}
+
+std::vector<FaultSpec> fault_specs_of(const TrialConfig& config) {
+  return draws_faults(config) ? Trial(config).fault_specs() : std::vector<FaultSpec>();
+}
 
 }  // namespace starling::sim

@@ -9,7 +9,7 @@
 
 #include "sim/check/checker.hpp"
 #include "sim/check/convergence.hpp"
-#include "sim/model/fault.hpp"
+#include "sim/model/fault_spec.hpp"
 #include "sim/monitors/link_paths.hpp"
 #include "sim/setting.hpp"
 #include "sim/world/world.hpp"
@@ -44,10 +44,15 @@ struct TrialConfig {
   std::optional<Duration> stop_after;
   bool keeps_log{};
   std::optional<std::size_t> followed_key{};  ///< the log also shows each change of its rows
+  std::uint64_t schedule{};  ///< see WorldConfig
+  /// Unless it is empty, these faults happen in place of those that the seed draws. One that cannot be built as it is
+  /// described violates the rule `scenario`.
+  std::vector<FaultSpec> faults{};
 };
 
 struct TrialResult {
   std::uint64_t seed{};
+  std::uint64_t schedule{};
   std::size_t hosts{};
   std::uint64_t trace{};
   std::uint64_t events{};
@@ -81,5 +86,8 @@ Duration length_of(const TrialConfig& config);
 
 /// What would go wrong in it, by number.
 std::map<std::size_t, Fault> faults_of(const TrialConfig& config);
+
+/// Returns the same faults as a value for TrialConfig::faults.
+std::vector<FaultSpec> fault_specs_of(const TrialConfig& config);
 
 }  // namespace starling::sim

@@ -41,7 +41,8 @@ WorldConfig world_config_of(const TrialConfig& config, const Setting& setting) {
           .engine = config.engine,
           .sending = setting.sending,
           .cold = setting.cold,
-          .node = setting.node};
+          .node = setting.node,
+          .schedule = config.schedule};
 }
 
 std::vector<HostIndex> add_reserves(World& world, const TrialConfig& config, const Setting& setting) {

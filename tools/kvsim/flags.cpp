@@ -16,6 +16,8 @@ constexpr const char* footer =
     "A seed decides everything: the same seed is the same run, with every compiler. Exit status: 0 if all\n"
     "promises were kept, 1 if one was broken, 2 for wrong usage. More in docs/internals/simulator.md.";
 
+constexpr const char* fault_syntax = "KIND SITE HOST BEGINS ENDS CHOICE...[: DESCRIPTION]";
+
 const sim::Mutant* mutant_of(const std::string& name) {
   if (const sim::Mutant* mutant = sim::find_mutant(name)) return mutant;
   throw CLI::ValidationError(fmt::format("there is no bug '{}'; see --list-mutants", name));
@@ -32,6 +34,35 @@ std::set<std::size_t> numbers_of(const std::vector<std::string>& words) {
     numbers.insert(number);
   }
   return numbers;
+}
+
+std::vector<sim::FaultSpec> parse_faults(const std::vector<std::string>& lines) {
+  std::vector<sim::FaultSpec> faults;
+  for (const std::string& line : lines) {
+    auto fault = sim::parse_fault_spec(line);
+    if (!fault) throw CLI::ValidationError(fmt::format("the fault '{}' is not {}", line, fault_syntax));
+    faults.push_back(*std::move(fault));
+  }
+  return faults;
+}
+
+void add_scenarios(CLI::App& app, Plan& plan) {
+  app.add_option("--schedule", plan.schedule, "The (first) schedule: others than 0 change the delays of a seed")
+      ->check(CLI::NonNegativeNumber);
+  app.add_option("--schedules", plan.schedules, "How many of each seed, counting up")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 1'000'000));
+  app.add_option_function<std::vector<std::string>>(
+         "--fault", [&plan](const std::vector<std::string>& lines) { plan.faults = parse_faults(lines); },
+         fmt::format("In place of the drawn faults: {}; repeatable", fault_syntax))
+      ->excludes("--pressure", "--scaling", "--maintenance", "--all-options")
+      ->option_text("TEXT");
+  app.add_option("--save", plan.save, "Minimize the (first) failure, and write it as a scenario of many schedules")
+      ->check(CLI::NonexistentPath)
+      ->excludes("--jobs", "--json", "--log")
+      ->option_text("FILE");
+  app.set_config("--scenario", "", "Take further options from this file, as --save writes it")->option_text("FILE");
+  app.allow_config_extras(CLI::config_extras_mode::error);
 }
 
 void add_what(CLI::App& app, Plan& plan) {
@@ -113,6 +144,7 @@ std::unique_ptr<CLI::App> program_flags(Plan& plan) {
   app->add_option("--follow", plan.followed_key, "Also log each change of this key's row on any disk")
       ->needs("--log")
       ->option_text("KEY");
+  add_scenarios(*app, plan);
   auto* scale =
       app->add_option("--scale", plan.scale, "Measure founding, idling, a join and a crash with this many nodes")
           ->check(CLI::Range(std::size_t{3}, std::size_t{ring::members_max - 1}))

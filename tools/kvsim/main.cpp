@@ -10,6 +10,7 @@
 #include "kvsim/progress.hpp"
 #include "kvsim/report.hpp"
 #include "kvsim/scale.hpp"
+#include "kvsim/scenario.hpp"
 #include "kvsim/seeds.hpp"
 
 namespace {
@@ -22,9 +23,9 @@ constexpr int misused = 2;
 
 int run_all(const Plan& plan) {
   const auto began = std::chrono::steady_clock::now();
-  Progress progress(plan.seeds);
+  Progress progress(plan.runs());
   const Totals totals = run_seeds(plan, [&](const sim::TrialResult& result, const Totals& so_far) {
-    if (plan.json || plan.seeds == 1 || !result.violations.empty()) {
+    if (plan.json || plan.runs() == 1 || !result.violations.empty()) {
       progress.clear();
       fmt::print("{}", result.log);
       print_result(plan, result);
@@ -32,7 +33,7 @@ int run_all(const Plan& plan) {
     progress.show(so_far);
   });
   progress.clear();
-  if (plan.seeds > 1) print_totals(plan, totals, std::chrono::steady_clock::now() - began);
+  if (plan.runs() > 1) print_totals(plan, totals, std::chrono::steady_clock::now() - began);
   return totals.broken == 0 ? 0 : broken;
 }
 
@@ -51,6 +52,7 @@ int run_shortest(const Plan& plan) {
       fmt::print("  {:3} {}\n", number, sim::line_of(fault));
     fmt::print("{}replay it with: {}\n", shortest->finding.last_words, replay_command(plan, shortest->trial));
   }
+  if (!plan.save.empty() && !save_scenario(plan, *shortest)) return misused;
   return broken;
 }
 
@@ -75,5 +77,5 @@ int main(int argc, char** argv) {
   }
   if (plan.scale > 0) return measure_scale(plan) ? 0 : broken;
   if (plan.mutant) sim::plant(plan.mutant->bug);
-  return plan.minimize ? run_shortest(plan) : run_all(plan);
+  return plan.minimize || !plan.save.empty() ? run_shortest(plan) : run_all(plan);
 }

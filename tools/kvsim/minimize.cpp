@@ -1,7 +1,5 @@
 #include "kvsim/minimize.hpp"
 
-#include <algorithm>
-
 #include "kvsim/smallest.hpp"
 
 namespace starling::kvsim {
@@ -15,6 +13,7 @@ class Minimizing {
   Minimizing(sim::TrialConfig trial, sim::Finding finding) : shortest_{std::move(trial), std::move(finding), 0, 0} {}
 
   Shortest go() {
+    if (shortest_.trial.pressure || shortest_.trial.scaling) return std::move(shortest_);  // they draw no faults
     const auto faults = sim::faults_of(shortest_.trial);
     shortest_.faults_before = faults.size();
     cut_short();
@@ -28,10 +27,7 @@ class Minimizing {
   bool try_out(const sim::TrialConfig& trial) {
     ++shortest_.runs;
     sim::Finding found = sim::run_apart(trial);
-    const auto known = [this](const std::string& rule) {
-      return std::ranges::find(shortest_.finding.rules, rule) != shortest_.finding.rules.end();
-    };
-    if (!std::ranges::any_of(found.rules, known)) return false;
+    if (!found.shares_rule_with(shortest_.finding)) return false;
     shortest_.trial = trial;
     shortest_.finding = std::move(found);
     return true;
@@ -63,8 +59,8 @@ class Minimizing {
 }  // namespace
 
 std::optional<Shortest> minimize(const Plan& plan) {
-  for (std::uint64_t seed = plan.seed; plan.has(seed); ++seed) {
-    const sim::TrialConfig trial = plan.trial(seed);
+  for (std::uint64_t run = 0; run < plan.runs(); ++run) {
+    const sim::TrialConfig trial = plan.trial(run);
     if (sim::Finding finding = sim::run_apart(trial); !finding.clean())
       return Minimizing(trial, std::move(finding)).go();
   }

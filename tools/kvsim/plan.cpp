@@ -34,7 +34,7 @@ void draw_options(sim::TrialConfig& trial) {
 
 }  // namespace
 
-sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
+sim::TrialConfig Plan::trial(std::uint64_t of_seed, std::uint64_t of_schedule) const {
   sim::TrialConfig config{.seed = of_seed,
                           .hosts = nodes,
                           .engine = engine,
@@ -54,7 +54,9 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed) const {
                           .only = only,
                           .stop_after = stop_after,
                           .keeps_log = log,
-                          .followed_key = followed_key};
+                          .followed_key = followed_key,
+                          .schedule = of_schedule,
+                          .faults = faults};
   if (all_options) draw_options(config);
   if (all_options) config.http = config.data_model && Random(~of_seed * 113).chance(1, 3);
   if (all_options) config.feed = config.data_model && Random(~of_seed * 157).chance(1, 3);
@@ -88,6 +90,8 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.only)
     command += trial.only->empty() ? " --only none" : fmt::format(" --only {}", fmt::join(*trial.only, ","));
   if (trial.stop_after) command += fmt::format(" --stop-after {}ms", *trial.stop_after / std::chrono::milliseconds(1));
+  if (trial.schedule != 0) command += fmt::format(" --schedule {}", trial.schedule);
+  for (const sim::FaultSpec& fault : trial.faults) command += fmt::format(" --fault '{}'", to_text(fault));
   return command;
 }
 

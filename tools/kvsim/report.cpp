@@ -43,11 +43,12 @@ json to_json(const Plan& plan, const sim::TrialResult& result) {
               {"simulated_ms", result.simulated / std::chrono::milliseconds(1)},
               {"recovered_ms", result.recovered_in / std::chrono::milliseconds(1)},
               {"violations", json::array()}};
+  if (result.schedule != 0) object["schedule"] = result.schedule;
   add_coverage(object, result.coverage);
   for (const auto& [path, count] : result.paths) object["paths"][std::string(path)] = count;
   for (const auto& violation : result.violations)
     object["violations"].push_back({{"rule", violation.rule}, {"what", violation.what}});
-  if (!result.violations.empty()) object["replay"] = replay_command(plan, plan.trial(result.seed));
+  if (!result.violations.empty()) object["replay"] = replay_command(plan, plan.trial(result.seed, result.schedule));
   return object;
 }
 
@@ -104,9 +105,9 @@ std::string words_of(const std::map<sim::FaultKind, std::uint64_t>& faults) {
 
 void print_result(const Plan& plan, const sim::TrialResult& result) {
   if (plan.json) return fmt::print("{}\n", to_json(plan, result).dump());
-  if (plan.seeds == 1 || !result.violations.empty()) print_figures(result);
-  if (plan.seeds == 1) fmt::print("\n{}\n", result.coverage.text());
-  if (!result.violations.empty()) print_story(plan, plan.trial(result.seed), result);
+  if (plan.runs() == 1 || !result.violations.empty()) print_figures(result);
+  if (plan.runs() == 1) fmt::print("\n{}\n", result.coverage.text());
+  if (!result.violations.empty()) print_story(plan, plan.trial(result.seed, result.schedule), result);
 }
 
 void print_story(const Plan& plan, const sim::TrialConfig& trial, const sim::TrialResult& result) {
@@ -122,7 +123,8 @@ void print_totals(const Plan& plan, const Totals& totals, std::chrono::duration<
   if (plan.json) return fmt::print("{}\n", to_json(plan, totals, took).dump());
   std::uint64_t faults = 0;
   for (const auto& [kind, count] : totals.faults) faults += count;
-  fmt::print("seeds       {} in {:.1f} s, {} broken\n", totals.seeds, took.count(), totals.broken);
+  fmt::print("{:12}{} in {:.1f} s, {} broken\n", plan.schedules > 1 ? "schedules" : "seeds", totals.seeds, took.count(),
+             totals.broken);
   std::string sizes;
   for (const auto& [nodes, seeds] : totals.sizes) sizes += fmt::format("{}{} in {}", sizes.empty() ? "" : ", ", nodes, seeds);
   fmt::print("nodes       {} seeds\n", sizes);

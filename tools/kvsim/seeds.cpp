@@ -17,7 +17,7 @@ constexpr std::uint64_t repeated_one_in = 20;
 
 class Runs {
  public:
-  Runs(const Plan& plan, const OnResult& on_result) : plan_(plan), on_result_(on_result), next_(plan.seed) {}
+  Runs(const Plan& plan, const OnResult& on_result) : plan_(plan), on_result_(on_result) {}
 
   Totals go() {
     {
@@ -30,11 +30,11 @@ class Runs {
 
  private:
   void work() {
-    for (std::uint64_t seed = next_++; plan_.has(seed); seed = next_++) {
-      const sim::TrialConfig trial = plan_.trial(seed);
+    for (std::uint64_t run = next_++; run < plan_.runs(); run = next_++) {
+      const sim::TrialConfig trial = plan_.trial(run);
       const LastWords words("kvsim: replay it with: " + replay_command(plan_, trial) + "\n");
       sim::TrialResult result = sim::run_trial(trial);
-      const bool repeat = plan_.seeds > 1 && seed % repeated_one_in == 0;
+      const bool repeat = plan_.seeds > 1 && trial.seed % repeated_one_in == 0;
       if (repeat) compare(result, sim::run_trial(trial));
       const std::lock_guard lock(reporting_);
       totals_.add(result, repeat);
@@ -50,7 +50,7 @@ class Runs {
 
   const Plan& plan_;
   const OnResult& on_result_;
-  std::atomic<std::uint64_t> next_;
+  std::atomic<std::uint64_t> next_{};
   std::mutex reporting_;
   Totals totals_;
 };

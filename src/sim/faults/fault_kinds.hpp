@@ -3,7 +3,7 @@
 #include <set>
 #include <vector>
 
-#include "base/random.hpp"
+#include "sim/faults/choices.hpp"
 #include "sim/model/fault.hpp"
 #include "sim/model/links.hpp"
 
@@ -11,7 +11,7 @@ namespace starling::sim {
 
 /// What a fault is drawn from.
 struct Draw {
-  Random& random;
+  Choices& random;
   std::size_t hosts{};                ///< that make up the cluster
   HostIndex spare{};                  ///< a machine outside of it
   HostIndex forgetful{};              ///< the only one of this run that may lose what it has acknowledged

@@ -70,16 +70,54 @@ void draw_times(Draw& draw, Instant from, Duration length) {
   draw.ends = draw.begins + draw.up_to(draw.random.chance(1, 3) ? length : length / 5);
 }
 
+Draw draw_on(const Terrain& terrain, Choices& choices) {
+  return {.random = choices,
+          .hosts = terrain.hosts,
+          .spare = terrain.spare,
+          .forgetful = terrain.forgetful,
+          .reserves = terrain.reserves,
+          .leavers = terrain.leavers,
+          .machines = terrain.machines};
+}
+
+Fault make_fault(FaultKind kind, Drawer drawer, const Draw& draw) {
+  Fault fault = drawer(draw);
+  fault.kind = kind;
+  fault.begins = draw.begins;
+  fault.ends = draw.ends;
+  fault.subject = draw.host;
+  return fault;
+}
+
+/// Returns null if the kind cannot happen on this terrain.
+Drawer drawer_of(FaultKind wanted, const Terrain& terrain) {
+  for (const auto& [kind, drawer] : drawers)
+    if (kind == wanted) return drawer;
+  if (terrain.reserves.empty()) return nullptr;
+  for (const auto& [kind, drawer] : order_drawers)
+    if (kind == wanted) return drawer;
+  return wanted == FaultKind::replica_count ? replica_count : nullptr;
+}
+
 }  // namespace
 
+std::optional<Fault> build_fault(const FaultSpec& spec, const Terrain& terrain, Instant from) {
+  const Drawer drawer = drawer_of(spec.kind, terrain);
+  const bool is_host = spec.subject < terrain.hosts || std::ranges::count(terrain.reserves, spec.subject) > 0;
+  if (drawer == nullptr || !is_host) return std::nullopt;
+  Choices choices(spec.choices);
+  Draw draw = draw_on(terrain, choices);
+  draw.host = spec.subject;
+  draw.begins = from + spec.begins;
+  draw.ends = from + spec.ends;
+  Fault fault = make_fault(spec.kind, drawer, draw);
+  fault.choices = spec.choices;
+  return choices.fits() ? std::optional(std::move(fault)) : std::nullopt;
+}
+
 std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant from, Duration length) {
-  Draw draw{.random = random,
-            .hosts = terrain.hosts,
-            .spare = terrain.spare,
-            .forgetful = terrain.forgetful,
-            .reserves = terrain.reserves,
-            .leavers = terrain.leavers,
-            .machines = terrain.machines};
+  Choices choices(random);
+  Draw draw = draw_on(terrain, choices);
   // Half of the kinds in some seeds, one or two in others: some failures take many faults, some only show without.
   const std::uint64_t one_in = 2ULL << random.below(4);
   std::multimap<Instant, Fault> faults;
@@ -95,10 +133,9 @@ std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant f
       draw.host = random.below(terrain.hosts);
       if (!terrain.reserves.empty() && random.chance(1, 5))
         draw.host = terrain.reserves[random.below(terrain.reserves.size())];
-      Fault fault = drawer(draw);
-      fault.kind = kind;
-      fault.begins = draw.begins;
-      fault.ends = draw.ends;
+      choices.take_record();  // of the times
+      Fault fault = make_fault(kind, drawer, draw);
+      fault.choices = choices.take_record();
       faults.emplace(draw.begins, std::move(fault));
     }
   };

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
-#include "sim/model/fault.hpp"
+#include "sim/model/fault_spec.hpp"
 #include "sim/world/world.hpp"
 
 namespace starling::sim {
@@ -26,6 +27,9 @@ struct Terrain {
 /// Faults for so long from then on, in the order in which they begin. Each seed leaves most kinds
 /// out, so that those it has come thick and together (swarm testing: Groce et al., ISSTA 2012).
 std::vector<Fault> draw_faults(Random& random, const Terrain& terrain, Instant from, Duration length);
+
+/// Builds the fault for a workload that begins at `from`. Returns nothing if its kind, host or choices are impossible.
+std::optional<Fault> build_fault(const FaultSpec& spec, const Terrain& terrain, Instant from);
 
 /// Everything that a fault may have left behind is put right, and each node in service runs.
 void end_faults(World& world);

@@ -5,13 +5,14 @@
 #include <memory>
 #include <utility>
 
+#include "base/ensure.hpp"
 #include "sim/faults/fault_kinds.hpp"
 
 namespace starling::sim {
 
 namespace {
 
-Fault site_cut(LinkedWorlds& worlds, Route route, Random& random) {
+Fault site_cut(LinkedWorlds& worlds, Route route, Choices& random) {
   std::vector<Route> ways{route, {route.to, route.from}};
   if (random.chance(1, 4)) ways = {ways[random.below(2)]};
   return {.what = fmt::format("nothing gets from site {} to site {}{}", ways[0].from, ways[0].to,
@@ -78,40 +79,68 @@ Fault promotion(const SiteTerrain& terrain, bool force) {
           .end = [](World&) {}};
 }
 
+/// Returns a fault at the site `route.to`, without its times.
+Fault make_site_fault(FaultKind kind, Route route, Choices& choices, LinkedWorlds& worlds, const SiteTerrain& terrain) {
+  Fault fault = [&] {
+    switch (kind) {
+      case FaultKind::site_cut: return site_cut(worlds, route, choices);
+      case FaultKind::long_site_link: return long_site_link(worlds.wan().ways(), route, Draw{choices}.up_to(2s));
+      case FaultKind::narrow_site_link: return narrow_site_link(worlds.wan().ways(), route, 2000U << choices.below(6));
+      case FaultKind::site_loss: return site_loss(worlds);
+      case FaultKind::site_rollback: return site_rollback(worlds, choices.chance(1, 3));
+      case FaultKind::suspension: return suspension(worlds, route.from);
+      case FaultKind::promotion: return promotion(terrain, choices.chance(1, 5));
+      default: ensure_failed("the fault is one between sites", std::source_location::current());
+    }
+  }();
+  fault.kind = kind;
+  fault.site = route.to;
+  fault.subject = route.from;
+  return fault;
+}
+
 }  // namespace
 
+std::optional<Fault> build_site_fault(const FaultSpec& spec, LinkedWorlds& worlds, const SiteTerrain& terrain) {
+  const bool is_possible =
+      spec.kind == FaultKind::site_rollback ? terrain.rolls_back == spec.site : spec.subject != spec.site;
+  if (!is_possible || spec.subject >= worlds.sites() || spec.site >= worlds.sites()) return std::nullopt;
+  Choices choices(spec.choices);
+  Fault fault = make_site_fault(spec.kind, {spec.subject, spec.site}, choices, worlds, terrain);
+  fault.begins = worlds.now() + spec.begins;
+  fault.ends = worlds.now() + spec.ends;
+  fault.choices = spec.choices;
+  return choices.fits() ? std::optional(std::move(fault)) : std::nullopt;
+}
+
 std::vector<Fault> draw_site_faults(Random& random, LinkedWorlds& worlds, const SiteTerrain& terrain, Duration length) {
-  const Draw draw{.random = random};
+  Choices unrecorded(random);
+  const Draw draw{.random = unrecorded};
   std::vector<Fault> faults;
-  const auto add = [&](FaultKind kind, SiteIndex site, Fault fault) {
-    fault.kind = kind;
-    fault.site = site;
+  const auto add = [&](FaultKind kind, Route route) {
+    Choices choices(random);
+    Fault fault = make_site_fault(kind, route, choices, worlds, terrain);
+    fault.choices = choices.take_record();
     const Duration lasts = draw.up_to(random.chance(1, 2) ? length * 3 / 4 : length / 5);
     fault.begins = worlds.now() + draw.up_to(length - lasts);
     fault.ends = fault.begins + lasts;
     faults.push_back(std::move(fault));
   };
   // Adds up to `most` faults of the kind, each at the end of some way between linked sites.
-  const auto add_some = [&](FaultKind kind, std::uint32_t most, const std::function<Fault(Route)>& make) {
+  const auto add_some = [&](FaultKind kind, std::uint32_t most) {
     for (std::uint32_t times = draw.up_to(most); times > 0; --times) {
       Route route = terrain.links[random.below(terrain.links.size())];
       if (random.chance(1, 2)) std::swap(route.from, route.to);
-      add(kind, route.to, make(route));
+      add(kind, route);
     }
   };
-  Links& ways = worlds.wan().ways();
-  if (random.chance(2, 3)) add_some(FaultKind::site_cut, 3, [&](Route way) { return site_cut(worlds, way, random); });
-  if (random.chance(1, 3))
-    add_some(FaultKind::long_site_link, 3, [&](Route way) { return long_site_link(ways, way, draw.up_to(2s)); });
-  if (random.chance(1, 3))
-    add_some(FaultKind::narrow_site_link, 2,
-             [&](Route way) { return narrow_site_link(ways, way, 2000U << random.below(6)); });
-  if (random.chance(1, 5)) add_some(FaultKind::site_loss, 1, [&](Route) { return site_loss(worlds); });
-  if (random.chance(1, 3)) add_some(FaultKind::suspension, 2, [&](Route way) { return suspension(worlds, way.from); });
-  if (random.chance(1, 2))
-    add_some(FaultKind::promotion, 4, [&](Route) { return promotion(terrain, random.chance(1, 5)); });
-  if (terrain.rolls_back)
-    add(FaultKind::site_rollback, *terrain.rolls_back, site_rollback(worlds, random.chance(1, 3)));
+  if (random.chance(2, 3)) add_some(FaultKind::site_cut, 3);
+  if (random.chance(1, 3)) add_some(FaultKind::long_site_link, 3);
+  if (random.chance(1, 3)) add_some(FaultKind::narrow_site_link, 2);
+  if (random.chance(1, 5)) add_some(FaultKind::site_loss, 1);
+  if (random.chance(1, 3)) add_some(FaultKind::suspension, 2);
+  if (random.chance(1, 2)) add_some(FaultKind::promotion, 4);
+  if (terrain.rolls_back) add(FaultKind::site_rollback, {*terrain.rolls_back, *terrain.rolls_back});
   return faults;
 }
 

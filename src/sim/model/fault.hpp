@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/time.hpp"
 #include "sim/model/links.hpp"
@@ -83,6 +84,8 @@ struct Fault {
   std::function<void(World&)> begin;
   std::function<void(World&)> end;
   SiteIndex site{};  ///< whose world they get
+  std::size_t subject{};                 ///< the host that was drawn for it, or the other site of a link
+  std::vector<std::uint64_t> choices{};  ///< all else that was drawn (faults/choices.hpp)
 };
 
 /// A line for a person: when, which kind, what, and until when.

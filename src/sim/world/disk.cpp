@@ -96,10 +96,11 @@ bool Disk::is_writing() const {
 }
 
 Duration Disk::draw_duration() {
+  Random& random = delays_ ? *delays_ : random_;
   Duration takes =
-      speed_.commit_min + Duration(random_.below(1 + static_cast<std::uint64_t>(speed_.commit_spread.count())));
-  if (random_.chance(speed_.slow_per_mille, 1000))
-    takes += Duration(random_.below(1 + static_cast<std::uint64_t>(speed_.slow_max.count())));
+      speed_.commit_min + Duration(random.below(1 + static_cast<std::uint64_t>(speed_.commit_spread.count())));
+  if (random.chance(speed_.slow_per_mille, 1000))
+    takes += Duration(random.below(1 + static_cast<std::uint64_t>(speed_.slow_max.count())));
   return takes;
 }
 

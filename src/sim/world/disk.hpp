@@ -74,6 +74,8 @@ class Disk {
   void wipe() { restore({}); }
   /// What the next process finds is a copy of the directory on another disk.
   void move_to_another() { place_ = random_.nonzero(); }
+  /// Changes how long each commit takes, but not the ids that the node draws.
+  void draw_delays_from(Random random) { delays_ = random; }
   void ail(Ailment ailment) {
     ailment_ = ailment;
     directory_->ail(ailment);
@@ -133,6 +135,7 @@ class Disk {
   Random random_;
   std::uint64_t place_;
   Random directory_random_;
+  std::optional<Random> delays_;  ///< unset: `random_` draws them too
   DiskSpeed speed_;
   storage::Sending sending_{};
   Ailment ailment_{};

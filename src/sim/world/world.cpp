@@ -10,7 +10,7 @@ World::World(WorldConfig config)
     : config_(std::move(config)),
       random_(config_.seed),
       agenda_(config_.agenda ? config_.agenda : std::make_shared<Agenda>()),
-      network_(*agenda_, random_.fork()) {
+      network_(*agenda_, Random(random_.next() + config_.schedule)) {
   for (std::size_t i = 0; i < config_.hosts; ++i) {
     add_host();
     if (i + config_.spare >= config_.hosts) retired_.insert(i);
@@ -42,6 +42,7 @@ Host& World::add_host(std::vector<Address> seeds) {
   };
   if (config_.engine != EngineKind::memory) hosts_.back()->disk().use(config_.engine);
   hosts_.back()->disk().send(config_.sending);
+  if (config_.schedule != 0) hosts_.back()->disk().draw_delays_from(Random(~config_.schedule * hosts_.size()));
   if (config_.cold) hosts_.back()->disk().make_cold();
   return *hosts_.back();
 }

@@ -23,6 +23,9 @@ struct WorldConfig {
   node::Config node;  ///< names and addresses are filled in
   SiteIndex site{};
   std::shared_ptr<Agenda> agenda{};  ///< of linked worlds; unset: the world has its own
+  /// Selects the delays of all messages and commits. The same nodes then see events in another order, as they do after
+  /// any change of the product.
+  std::uint64_t schedule{};
 };
 
 /// A whole cluster in one thread, driven by one number: hosts, the network between them, and time.
