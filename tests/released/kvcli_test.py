@@ -165,7 +165,7 @@ class Kvcli(two_releases.TwoReleases):
         refused = self.run_kvcli(RELEASED, old, "backup", "verify", self.root / "with receipts", code=2)
         self.assertIn("newer kvcli", refused.stderr)
 
-    @only_in((0, 2), (0, 3), (0, 4), (0, 5))
+    @only_in((0, 2), (0, 3), (0, 4), (0, 5), (0, 6))
     def test_the_released_one_saves_what_one_replica_lacks_though_reads_default_to_one(self):
         first, _, behind = self.cluster(quorum__read="one", handoff__max_hints=1, repair__rate="64KiB",
                                         cluster__partitions=4)
@@ -223,7 +223,7 @@ class Kvcli(two_releases.TwoReleases):
         self.assertIn("sorted collections", refused.stderr)
         self.assertIn("Deleted 1", self.kvcli(RELEASED, node, "bucket", "clear", "plain", "--yes"))
 
-    @only_in((0, 5))
+    @only_in((0, 5), (0, 6))
     def test_watch_positions_and_encrypted_chains_pass_between_the_releases(self) -> None:
         key, position = self.root / "key", self.root / "position"
         node = self.lone_node(release=RELEASED, cluster__partitions=4)

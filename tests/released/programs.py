@@ -19,7 +19,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent.parent
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "starling/released"
-VERSIONS = {"fbcf285": (0, 1), "30bae78": (0, 2), "35781eff": (0, 3), "6c04796": (0, 4), "795c022": (0, 5)}
+VERSIONS = {"fbcf285": (0, 1), "30bae78": (0, 2), "35781eff": (0, 3), "6c04796": (0, 4), "795c022": (0, 5),
+            "4ca82b0": (0, 6)}
 RELEASE = os.environ.get("RELEASE", list(VERSIONS)[-1])
 VERSION = VERSIONS[RELEASE]
 IS_FIRST = RELEASE == "fbcf285"  # SQLite only, no Python package, and no scan over all buckets
@@ -94,11 +95,16 @@ def configure(source: Path) -> None:
         "-Doptimization=g", "-Dcpp_args=-g0", cwd=source)
 
 
-def build(folder: Path) -> None:
-    """Minutes of compiling, once for each user of a machine."""
+def check_history() -> None:
+    """Raises Missing unless git has the release."""
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{RELEASE}^{{commit}}"], capture_output=True,
                       check=False).returncode != 0:
         raise Missing(f"the git history has no commit {RELEASE}: run 'git fetch --unshallow', or set STARLING_RELEASED")
+
+
+def build(folder: Path) -> None:
+    """Minutes of compiling, once for each user of a machine."""
+    check_history()
     print(f"building {', '.join(PROGRAMS)} of {RELEASE} in {folder}", file=sys.stderr, flush=True)
     source = folder / "source"
     shutil.rmtree(source, ignore_errors=True)
