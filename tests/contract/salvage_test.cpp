@@ -8,6 +8,7 @@
 #include "causal/codec.hpp"
 #include "contract/script.hpp"
 #include "storage/memory/memory_engine.hpp"
+#include "support/known_fault.hpp"
 
 /// A file that is damaged gives up what can be read, and the other replicas bring back the rest.
 namespace starling::test {
@@ -150,7 +151,7 @@ TEST_CASE("without being told of a loss a replica takes what it has lost for rep
 }
 
 // A row stores only the part of its context that its partition's `seen` does not imply.
-TEST_CASE("a row still replaces another replica's write after its partition's state is lost" * doctest::should_fail()) {
+TEST_CASE("a row still replaces another replica's write after its partition's state is lost") {
   const ring::Key key = script_key(0);
   const PartitionId partition = partition_of(key);
   causal::Object older{.siblings = {{.dot = {{1}, 1}, .value = "older"}}};
@@ -171,8 +172,10 @@ TEST_CASE("a row still replaces another replica's write after its partition's st
 
   auto shard = Shard::open(fresh, random.fork()).value();
   std::vector<Command> after{Recover{partition, first_token(partition), last_token(partition)}, merge(older)};
-  shard.run(after);
-  CHECK(std::get<GetAnswer>(shard.read(Get{partition, key}).value()).object.siblings.size() == 1);
+  for (const auto& answer : shard.run(after)) REQUIRE(answer);
+  const auto siblings = std::get<GetAnswer>(shard.read(Get{partition, key}).value()).object.siblings;
+  CHECK(std::ranges::count(siblings, "newer", &causal::Sibling::value) == 1);
+  check_known_fault("a replaced value returns after damage to a partition's state in SQLite", siblings.size() == 1);
 }
 
 TEST_CASE("a damaged row goes when its partition recovers, the others keep what they know") {

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Checks that the names which tools/test accepts are exactly the suites that have tests, and that no test file
-is left out of them.
+"""Checks that the names which tools/test accepts are exactly the suites that have tests, that no test file is left out
+of them, and that no time limit can skip the required tests.
 
     suites.py BUILD
 """
@@ -10,11 +10,15 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-# The runner derives the first from the absence of others. The rest are properties of a test.
-NOT_IN_MESON = {"quick"}
-NOT_SELECTABLE = {"prerelease", "known_fault", "long"}
+NOT_IN_MESON = {"all", "quick"}  # the runner derives them
+NOT_SELECTABLE = {"prerelease", "long"}
+# The options of kvsim that select no workload.
+REPLAY_OPTIONS = {"--mutant", "--only", "--stop-after", "--schedule", "--fault"}
+# These accept any failure, and no summary names them.
+EXPECTS_ANY_FAILURE = re.compile(r"\b(should_fail|may_fail)\(|\bexpected_failures\(|\.expectedFailure\b|\bshould_fail:")
 
 
 def idle_files() -> list[str]:
@@ -26,7 +30,25 @@ def idle_files() -> list[str]:
             problems.append(f"{path.relative_to(ROOT)} is in no meson.build")
         elif path.suffix == ".py" and "def test_" in (text := path.read_text()) and "main(" not in text:
             problems.append(f"{path.relative_to(ROOT)} runs none of its cases: end it with unittest.main()")
+    problems += [f"{path.relative_to(ROOT)} is in no meson.build" for path in (ROOT / "tests/scenarios/saved").iterdir()
+                 if f"'{path.stem}'" not in listed]
     return problems
+
+
+def unnamed_faults() -> list[str]:
+    files = [path for pattern in ("*.?pp", "*.py", "meson.build") for path in (ROOT / "tests").rglob(pattern)]
+    return [f"{path.relative_to(ROOT)} expects any failure: use check_known_fault()" for path in files
+            if path != Path(__file__).resolve() and EXPECTS_ANY_FAILURE.search(path.read_text())]
+
+
+def gaps_in_required(tests: list[dict[str, Any]]) -> list[str]:
+    """Returns a problem for each required test that CI may skip, and each option of kvsim that none of them has."""
+    required = [test for test in tests if "starling:required" in test["suite"]]
+    problems = [f"'{test['name']}' is required, so it must not be long or left for a release" for test in required
+                if {"starling:long", "starling:prerelease"} & set(test["suite"])]
+    options = set(re.findall(r'" (--[a-z-]+)', (ROOT / "tools/kvsim/plan.cpp").read_text())) - REPLAY_OPTIONS
+    used = {word for test in required if "--seeds" in test["cmd"] for word in test["cmd"]}
+    return problems + [f"no required test runs a range of seeds with {option}" for option in sorted(options - used)]
 
 
 def main(build: Path) -> int:
@@ -36,7 +58,7 @@ def main(build: Path) -> int:
     used = {suite.partition(":")[2] for test in tests for suite in test["suite"]} - NOT_SELECTABLE
     problems = [f"no test is in the suite '{name}': add it to that module's tests" for name in sorted(accepted - used)]
     problems += [f"tools/test does not know the suite '{name}'" for name in sorted(used - accepted)]
-    problems += idle_files()
+    problems += idle_files() + unnamed_faults() + gaps_in_required(tests)
     print(*problems, f"suites: {len(used)} looked at, {len(problems)} wrong", sep="\n")
     return 1 if problems else 0
 

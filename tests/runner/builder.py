@@ -1,8 +1,6 @@
 """Builds what the tests need, and tells which of them can start."""
 
 import asyncio
-import contextlib
-import json
 import os
 import subprocess
 import time
@@ -10,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from console import Console
-from plan import Test
+from plan import Test, source_of
 from processes import HUGE_PAGES, LOW_PRIORITY, session
 
 POLL_SECONDS = 0.2
@@ -29,7 +27,9 @@ ENVIRONMENT = {
 class Builder:
     """Runs Ninja, and then the tests' preparations in the order of their priorities."""
 
-    def __init__(self, build: Path, tests: list[Test], console: Console, on_progress: Callable[[], None]) -> None:
+    def __init__(self, build: Path, tests: list[Test], prepared: list[Test], console: Console,
+                 on_progress: Callable[[], None]) -> None:
+        """Only the tests in `prepared` wait for their preparations. Others run them themselves, if they start."""
         self.build, self.console, self.on_progress = build, console, on_progress
         self.ninja = ["ninja", "-C", str(build), "-j", str(len(os.sched_getaffinity(0)))]
         steps = {target: self.steps_for(target) for target in {target for test in tests for target in test.targets}}
@@ -37,7 +37,7 @@ class Builder:
         self.steps = len(set().union(*steps.values()))
         self.steps_done = 0
         self.early_targets = {target for target in self.stale_targets if len(steps[target]) <= self.steps * EARLY_SHARE}
-        self.preparations = list(dict.fromkeys(test.preparation for test in tests if test.preparation))
+        self.preparations = list(dict.fromkeys(test.preparation for test in prepared if test.preparation))
         self.failed = False
         self.finished = False
         self.seconds = 0.0
@@ -51,8 +51,8 @@ class Builder:
     def has_built(self, test: Test) -> bool:
         return self.stale_targets.isdisjoint(test.targets) and test.preparation not in self.preparations
 
-    async def run(self, deadline: float) -> None:
-        """Builds everything, or stops at the first error. Abandons the preparations at the monotonic deadline."""
+    async def run(self) -> None:
+        """Builds everything, or stops at the first error."""
         begun = time.monotonic()
         if self.steps:
             self.console.print(f"test: compiling in {self.steps} steps")
@@ -61,8 +61,7 @@ class Builder:
                 await self.compile(targets)
         while self.preparations and not self.failed:
             self.on_progress()
-            with contextlib.suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(self.prepare(self.preparations[0]), deadline - time.monotonic())
+            await self.prepare(self.preparations[0])
             del self.preparations[0]
         self.seconds = time.monotonic() - begun
         self.finished = True
@@ -106,7 +105,7 @@ class Builder:
         A failure is ignored: each test repeats its preparation, and then reports the cause or is skipped.
         """
         self.console.show_build(command)
-        source = json.loads((self.build / "meson-info/meson-info.json").read_text())["directories"]["source"]
+        source = source_of(self.build)
         with (self.build / "test-logs/preparations.log").open("a") as log:
             async with session(*LOW_PRIORITY, "sh", "-c", command, cwd=source, env=ENVIRONMENT, stdout=log) as process:
                 await process.wait()

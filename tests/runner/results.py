@@ -5,13 +5,15 @@ import os
 import random
 import re
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from plan import Test
 from processes import HUGE_PAGES, session
 
 SKIP_CODE = 77
+# The reasons for which a long test is skipped.
+NOT_STARTED, STOPPED = "the time limit has passed", "the time limit has stopped it"
 
 
 @dataclass(frozen=True)
@@ -20,6 +22,7 @@ class Result:
     verdict: str  # "ok", "skipped", "known fault", or the reason of a failure
     seconds: float
     skips: list[str]  # the reason for a skipped program, or for each of its skipped cases
+    known_faults: list[str] = field(default_factory=list)  # as check_known_fault() prints them
 
     @property
     def failed(self) -> bool:
@@ -30,14 +33,12 @@ def log_of(build: Path, test: Test) -> Path:
     return build / "test-logs" / (re.sub(r"\W+", "-", test.name) + ".log")
 
 
-def judge(test: Test, code: int | None, output: str) -> tuple[str, list[str]]:
+def judge_exit(test: Test, code: int | None, output: str) -> tuple[str, list[str]]:
     """Returns the verdict and the reasons for skips. `code` is None after a timeout."""
     if code is None:
         return f"timed out after {test.timeout} s", []
     if code == SKIP_CODE:
         return "skipped", re.findall(r"(?m)^skipped: (.*)", output)[:1] or ["no reason given"]
-    if "known_fault" in test.suites:
-        return "known fault" if code else "passed, but is listed as a known fault", []
     if code:
         return f"killed by signal {-code}" if code < 0 else f"exit code {code}", []
     if re.search(r"(?m)^(\[doctest\] test cases: +0 |Ran 0 tests)", output):
@@ -47,6 +48,14 @@ def judge(test: Test, code: int | None, output: str) -> tuple[str, list[str]]:
         reason = f"{quiet[2]} of {quiet[1]} cases; unittest.main(verbosity=2) would give the reasons"
         return "skipped" if quiet[1] == quiet[2] else "ok", [reason]
     return "skipped" if skips and not re.search(r"(?m)(?:^|\.\.\. )ok$", output) else "ok", skips
+
+
+def judge(test: Test, code: int | None, output: str, seconds: float) -> Result:
+    verdict, skips = judge_exit(test, code, output)
+    if skips and test.is_required:
+        return Result(test.name, f"it is required, but was skipped: {skips[0]}", seconds, [])
+    faults = list(dict.fromkeys(re.findall(r"(?m)^known fault: (.*)", output)))
+    return Result(test.name, "known fault" if faults and verdict == "ok" else verdict, seconds, skips, faults)
 
 
 async def run_test(build: Path, test: Test) -> Result:
@@ -64,5 +73,4 @@ async def run_test(build: Path, test: Test) -> Result:
             code = None
         except OSError as error:
             return Result(test.name, f"cannot start: {error}", 0, [])
-    verdict, skips = judge(test, code, log_of(build, test).read_text(errors="replace"))
-    return Result(test.name, verdict, time.monotonic() - begun, skips)
+    return judge(test, code, log_of(build, test).read_text(errors="replace"), time.monotonic() - begun)

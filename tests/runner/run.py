@@ -4,7 +4,8 @@
     run.py BUILD SUITE...
 
 `meson test` would build everything first. tools/test installs, configures, and then calls this.
-If $TIME_LIMIT is set, the tests of the suite `long` go last, and none of them runs after so many seconds.
+If $TIME_LIMIT is set, the tests of the suite `long` go last and take turns, and none of them runs after so many
+seconds. All other tests run whatever the limit is.
 """
 
 import asyncio
@@ -19,8 +20,8 @@ from pathlib import Path
 
 from builder import Builder
 from console import Console
-from plan import Test, read_tests, select
-from results import Result, log_of, run_test
+from plan import Test, in_turns, read_tests, select
+from results import NOT_STARTED, STOPPED, Result, log_of, run_test
 from summary import duration, save_report, summarise
 
 # More than there are processors, because tests of real nodes wait for half of their time.
@@ -30,29 +31,35 @@ LINES_OF_A_FAILURE = 100
 
 class Scheduler:
     def __init__(self, build: Path, tests: list[Test], deadline: float) -> None:
-        if deadline != math.inf:
-            tests = sorted(tests, key=lambda test: test.is_long)
         self.build = build
         self.deadline = deadline
+        tests = tests if deadline == math.inf else in_turns(tests, build)
         self.console = Console()
         self.changed = asyncio.Event()
-        self.builder = Builder(build, tests, self.console, self.changed.set)
+        self.builder = Builder(build, tests, [test for test in tests if not self.takes_turns(test)], self.console,
+                               self.changed.set)
         self.waiting = list(tests)
         self.running: list[Test] = []
         self.results: list[Result] = []
         self.total = len(tests)
+
+    def takes_turns(self, test: Test) -> bool:
+        return test.is_long and self.deadline != math.inf
 
     def can_start(self, test: Test) -> bool:
         if self.builder.failed or not self.builder.has_built(test):
             return False
         if test.exclusive:
             return self.builder.finished and not self.running and all(other.exclusive for other in self.waiting)
+        # It must not take the processors from a build that the other tests are waiting for.
+        if self.takes_turns(test) and not all(other.is_long or other.exclusive for other in self.waiting):
+            return False
         return len(self.running) < TESTS_AT_ONCE
 
     async def run(self) -> None:
         """Returns when all tests have run, or the build has failed and the running tests have ended."""
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self.builder.run(self.deadline))
+            tasks.create_task(self.builder.run())
             while self.waiting and not self.builder.failed:
                 if test := next(filter(self.can_start, self.waiting), None):
                     self.waiting.remove(test)
@@ -68,11 +75,11 @@ class Scheduler:
     async def run_until_deadline(self, test: Test) -> Result:
         seconds_left = self.deadline - time.monotonic()
         if seconds_left <= 0:
-            return Result(test.name, "skipped", 0, ["the time limit has passed"])
+            return Result(test.name, "skipped", 0, [NOT_STARTED])
         try:
             return await asyncio.wait_for(run_test(self.build, test), seconds_left)
         except asyncio.TimeoutError:
-            return Result(test.name, "skipped", seconds_left, ["the time limit has stopped it"])
+            return Result(test.name, "skipped", seconds_left, [STOPPED])
 
     async def run_and_report(self, test: Test) -> None:
         result = await (self.run_until_deadline(test) if test.is_long else run_test(self.build, test))

@@ -3,7 +3,8 @@
 
     summary.py REPORT...    each is a file build/test-logs/SUITES.json
 
-Passes and failures count test programs. Skips also count single cases of Python's unittest, and each has its reason.
+Passes and failures count test programs, and a program with a known fault is neither. Skips also count single cases of
+Python's unittest, and each has its reason.
 """
 
 import dataclasses
@@ -11,7 +12,7 @@ import json
 import sys
 from pathlib import Path
 
-from results import Result
+from results import NOT_STARTED, STOPPED, Result
 
 SLOWEST = 10
 
@@ -36,12 +37,17 @@ def summarise(files: list[Path]) -> int:
           f"the whole run took {duration(sum(report['seconds'] for report in reports))}.")
 
     skips = [f"skipped: {result.name}: {reason}" for result in results for reason in result.skips]
-    known = [f"known fault: {result.name}" for result in results if result.verdict == "known fault"]
+    late = sum(result.skips in ([NOT_STARTED], [STOPPED]) for result in results)
+    advice = [f"{late} of these did not run for lack of time: 'tools/test all' runs them"] if late else []
+    known = [f"known fault: {fault} ({result.name})" for result in results for fault in result.known_faults]
     failures = [f"failed: {result.name}: {result.verdict}" for result in results if result.failed]
     failures += [f"failed: {file} is missing, so its tests did not run" for file in files if not file.exists()]
     passed = sum(result.verdict == "ok" for result in results)
-    print(*skips, *known, *failures, f"{passed} passed, {len(failures)} failed, {len(skips)} skipped", sep="\n")
-    return 0 if passed and not failures else 1
+    counts = f"{passed} passed, {len(failures)} failed, {len(skips)} skipped"
+    if known:
+        counts += f", {len(known)} known fault{'s' * (len(known) > 1)}"
+    print(*skips, *advice, *known, *failures, counts, sep="\n")
+    return 0 if (passed or known) and not failures else 1
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #include "histories/agreement_scene.hpp"
 #include "histories/histories.hpp"
 #include "sim/mutants.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -207,6 +208,28 @@ TEST_CASE("the status counts no partition as writable whose next replicas lack a
   CHECK(scene.ask<port::StatusReply>(0, port::StatusRequest{}).partitions_below_quorum == 1);
 }
 
+TEST_CASE("agreement: a node that stops refuses the changes that still wait there, at every step") {
+  const port::NodeName absent{.words = "absent", .address = World::address_of(9)};
+  for (const port::ChangeRequest& change :
+       {port::ChangeRequest{.kind = AgreementScene::Kind::join, .nodes = {absent}},
+        {.kind = AgreementScene::Kind::leave, .nodes = {{.words = "n0"}}, .skip_checks = true}}) {
+    for (const Duration wait : {0us, 200us, 500us, 1000us, 500'000us}) {
+      CAPTURE(wait.count());
+      AgreementScene scene;
+      scene.order(0, AgreementScene::Kind::leave, {2});
+      REQUIRE(scene.world.run_until([&] { return !ring_at(scene.world, 0)->settled(); }, 1s));
+      scene.world.host(1).kill();  // holds up that change
+      std::optional<port::ClientReply> reply;
+      scene.world.host(0).ask(change, [&](auto answer) { reply = std::move(answer); });
+      scene.world.run_for(wait);
+      scene.world.host(0).ask_to_stop();
+      scene.world.run_for(20s);
+      REQUIRE(reply);
+      CHECK(std::get<port::Failure>(*reply).error.code == ErrorCode::not_ready);
+    }
+  }
+}
+
 TEST_CASE("agreement: two rings stop all changes until the operator has chosen one") {
   for (const HostIndex kept : {0, 2}) {
     for (const int further : {0, 5}) {
@@ -254,7 +277,7 @@ TEST_CASE("agreement: a witness that has restarted still exposes forgotten votes
 }
 
 // The two running nodes are a majority, and neither has a trace of the removal.
-TEST_CASE("agreement: a removed user stays out after a rollback that nobody witnessed" * doctest::should_fail()) {
+TEST_CASE("agreement: a removed user stays out after a rollback that nobody witnessed") {
   AgreementScene scene;
   const ring::User ann{.name = "ann", .token = hash_token("ann")};
   scene.succeeds(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::add, .user = ann}});
@@ -267,7 +290,9 @@ TEST_CASE("agreement: a removed user stays out after a rollback that nobody witn
   absent.config().users_stale_after = 10s;
   absent.start();
   scene.world.run_for(30s);
-  CHECK((absent.policy()->find("ann") == nullptr || !absent.check_users()));
+  REQUIRE(absent.ready());
+  check_known_fault("a removed user returns after a rollback that nobody witnessed",
+                    absent.policy()->find("ann") == nullptr || !absent.check_users());
 }
 
 // The sender may have lost that chunk in its crash. Its peers would then confirm a counter that is too low.
@@ -311,6 +336,24 @@ TEST_CASE("agreement: values that were written under two rings reach every repli
     scene.world.run_for(2min);
     for (HostIndex host = 0; host < 3; ++host) CHECK(scene.row(host).siblings.size() == 2);
   }
+}
+
+// Erasing needs the promise of every replica, and a replica promises nothing under another ring.
+TEST_CASE("agreement: a deleted atomic key keeps its row under two rings, until the operator has chosen one") {
+  AgreementScene scene;
+  scene.key = ring::Key::make_atomic("", "counter").value();
+  scene.forget_a_change(false);
+  REQUIRE(scene.change(2, "second"));
+  REQUIRE(scene.count(2) == "1");
+  REQUIRE(scene.succeeds(2, port::AtomicRequest{scene.key, {.kind = wire::AtomicOperation::Kind::remove}}));
+  scene.heal();
+  scene.world.run_for(3min);
+  CHECK(scene.problems(2).contains("kvcli cluster recover"));
+  CHECK_FALSE(scene.row(2).siblings.empty());
+
+  REQUIRE(scene.force(2));
+  scene.world.run_for(3min);
+  for (HostIndex host = 0; host < 3; ++host) CHECK(scene.row(host).siblings.empty());
 }
 
 TEST_CASE("agreement: an upgrade finishes after restores, and a snapshot from before it is a new incarnation") {

@@ -1,13 +1,18 @@
 # The first tier has the seeds after those of seeds_test.cpp.
 test('fifty seeds', kvsim, args: ['--seed', '201', '--seeds', '50'], suite: ['scenarios', 'sim'], timeout: 600)
 
-scenarios = executable('scenarios',
-  'damage_scenario_test.cpp', 'durability_scenario_test.cpp', 'founding_scenario_test.cpp', 'healing_scenario_test.cpp', 'hundred_join_test.cpp', 'hundred_nodes_test.cpp', 'joining_scenario_test.cpp', 'large_keys_scenario_test.cpp', 'large_values_scenario_test.cpp', 'lineage_scenario_test.cpp',
-  'membership_scenario_test.cpp', 'moving_scenario_test.cpp', 'operator_scenario_test.cpp', 'repair_scenario_test.cpp', 'riak_scenario_test.cpp',
-  'ring_change_scenario_test.cpp', 'seeds_test.cpp', 'slow_disk_scenario_test.cpp', 'sqlite_scenario_test.cpp',
-  dependencies: [sim, optimised_test_main])
-test('scenarios', scenarios, suite: ['scenarios', 'deep', 'long'], timeout: 1800,
-  priority: 2)  # the longest begins first
+subjects = ['damage_scenario', 'durability_scenario', 'founding_scenario', 'healing_scenario', 'hundred_join', 'hundred_nodes',
+  'joining_scenario', 'large_keys_scenario', 'large_values_scenario', 'lineage_scenario', 'membership_scenario', 'moving_scenario',
+  'operator_scenario', 'repair_scenario', 'riak_scenario', 'ring_change_scenario', 'seeds', 'slow_disk_scenario', 'sqlite_scenario']
+sources = []
+foreach subject : subjects
+  sources += files(subject + '_test.cpp')
+endforeach
+scenarios = executable('scenarios', sources, dependencies: [sim, optimised_test_main])
+foreach subject : subjects
+  test(subject.replace('_', ' '), scenarios, timeout: 1800, args: '--source-file=*/@0@_test.cpp'.format(subject),
+    suite: ['scenarios', 'deep', subject == 'seeds' ? 'required' : []], priority: subject == 'seeds' ? 2 : 0)
+endforeach
 
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.
 # `mutants` prints how each planted bug was caught: by which seed, or by a history of its own.
@@ -25,25 +30,44 @@ foreach subject : subjects
   sources += files(subject + '_test.cpp')
 endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
-further_suites = {'mutants': 'long', 'expiry_scenario': 'expiry', 'safety_scenario': 'health', 'exclusion_scenario': 'admin',
-  'placement_scenario': 'admin', 'reconcile_scenario': 'admin', 'users_scenario': 'admin'}
+further_suites = {'mutants': 'required', 'expiry_scenario': 'expiry', 'safety_scenario': 'health', 'exclusion_scenario': 'admin',
+  'placement_scenario': 'admin', 'reconcile_scenario': 'admin', 'users_scenario': 'admin',
+  'homes_scenario': 'sites', 'falsified_sites': 'sites', 'link_status': 'sites', 'link_pull': ['sites', 'feed'], 'feed_scenario': 'feed'}
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, timeout: 1800,
     args: '--source-file=*/@0@_test.cpp'.format(subject),
     suite: ['scenarios', 'deep', further_suites.get(subject, [])], priority: subject == 'mutants' ? 1 : 0)
 endforeach
 
-foreach replicas : ['3', '5']
-  test('lost state with N = ' + replicas, kvsim, suite: ['scenarios', 'deep'], timeout: 600, args: ['--seeds', '20', '--lost-state',
-    '--data-model', '--ring-changes', 'always', '--replicas', replicas, '--nodes', replicas])
+# Ranges of seeds. The lint demands that each option of kvsim is in one of them.
+lost_state = ['--seeds', '20', '--lost-state', '--data-model', '--ring-changes', 'always']
+further_suites = {'linked sites': 'sites', 'feed readers': 'feed'}
+foreach name, arguments : {
+  'all options': ['--seed', '1001', '--seeds', '100', '--all-options'],
+  'linked sites': ['--seed', '31', '--seeds', '40', '--sites'],
+  'pressure': ['--seed', '101', '--seeds', '30', '--pressure'],
+  'scaling': ['--seeds', '40', '--scaling'],
+  'maintenance': ['--seeds', '30', '--maintenance'],
+  'machines': ['--seeds', '6', '--machines', '--ring-changes', 'always'],
+  'fetch loops': ['--seeds', '20', '--http'],
+  'feed readers': ['--seeds', '10', '--feed', '--data-model'],
+  'lost state with N = 3': lost_state + ['--replicas', '3', '--nodes', '3'],
+  'lost state with N = 5': lost_state + ['--replicas', '5', '--nodes', '5'],
+  'backups of collections on SQLite': ['--seeds', '6', '--backups', '--collections', '--engine', 'sqlite'],
+  'plain keys in memory': ['--seeds', '10', '--no-collections', '--engine', 'memory'],
+}
+  test('seeds of ' + name, kvsim, args: arguments, timeout: 900, priority: 1,
+    suite: ['scenarios', 'deep', 'required', further_suites.get(name, [])])
 endforeach
 
-test('fetch loops', kvsim, args: ['--seeds', '20', '--http'], suite: ['scenarios', 'deep'], timeout: 600)
-test('feed readers', kvsim, args: ['--seeds', '10', '--feed', '--data-model'], suite: ['scenarios', 'deep'], timeout: 600)
-test('machines', kvsim, args: ['--seeds', '6', '--machines', '--ring-changes', 'always'], suite: ['scenarios', 'deep'], timeout: 600)
-test('maintenance', kvsim, args: ['--seeds', '30', '--maintenance'], suite: ['scenarios', 'deep'], timeout: 600)
-test('scaling', kvsim, args: ['--seeds', '40', '--scaling'], suite: ['scenarios', 'deep'], timeout: 600)
-test('pressure', kvsim, args: ['--seed', '101', '--seeds', '30', '--pressure'], suite: ['scenarios', 'deep'], timeout: 600)
+# Failures that `kvsim --save` has recorded, with their modules.
+foreach name, module : {
+  'atomic-rows-under-two-rings': 'sim',
+}
+  test('saved ' + name.replace('-', ' '), kvsim, args: ['--scenario', files('saved' / name + '.ini')], timeout: 900,
+    suite: ['scenarios', 'deep', 'required', module])
+endforeach
+
 test('scale', kvsim, args: ['--scale', '40'], suite: ['scenarios', 'deep'], timeout: 300)
 
 # The saved index points into a missing segment for the number of the oldest one.
@@ -126,28 +150,32 @@ endforeach
 
 # Each of a site's two replicas made the other forget that their Merkle trees differ.
 test('two replicas drop the values that a resync has missed', kvsim, args: ['--sites', '--seed', '1799200000855'],
-  suite: ['scenarios', 'deep'], timeout: 300)
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # Each site of a cycle has lost a node, and a value from before the links has expired at one of them.
 test('a reaped delete goes round a cycle', kvsim, args: ['--sites', '--seed', '1799200002319'],
-  suite: ['scenarios', 'deep'], timeout: 300)
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # Two nodes pull at once, and the connection between them loses large packets.
 test('a late copy of an atomic key does not undo its delete', kvsim, args: ['--sites', '--seed', '1799300000110'],
-  suite: ['scenarios', 'deep'], timeout: 300)
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # A node that is cut off starts from a snapshot that is older than the first user.
 test('a rolled-back node cannot verify the contexts of a secret that it lacks', kvsim,
-  args: ['--sites', '--seed', '1799300001278'], suite: ['scenarios', 'deep'], timeout: 300)
+  args: ['--sites', '--seed', '1799300001278'], suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # The source has just got the delete from a third site, and reaps it while the sink's link is suspended.
 test('a relayed delete that is reaped at once reaches the sink', kvsim, args: ['--sites', '--seed', '1799300001943'],
-  suite: ['scenarios', 'deep'], timeout: 300)
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # One node is lost for good, and another recovers because it has moved to a new disk.
 test('a linked site recovers once its lost member is removed', kvsim, args: ['--sites', '--seed', '1799300003065'],
-  suite: ['scenarios', 'deep'], timeout: 300)
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
+
+# A disk fails for 55 ms during a read-ahead, whose rows are needed five seconds later.
+test('an old read error stops no node', kvsim, args: ['--sites', '--data-model', '--seed', '6104200000138'],
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # An unnoticed rollback splits one site's ring, in which a removed user then lives on.
 test('a linked site with two rings spoils no other', kvsim, args: ['--sites', '--seed', '1328'],
-  suite: ['scenarios', 'deep'], timeout: 300)
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)

@@ -10,6 +10,7 @@
 #include "histories/histories.hpp"
 #include "sim/apart.hpp"
 #include "sim/mutants.hpp"
+#include "support/known_fault.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -89,7 +90,13 @@ TEST_CASE("every other planted bug is caught by a history that leads up to it") 
     if (mutant.needs_history) SUBCASE(std::string(mutant.name).c_str()) live_through_history(mutant);
 }
 
-// A known fault: with some seeds, too many atomic reads time out instead of being refused. The goodput holds.
-TEST_CASE("small reads beyond the links' rate are refused early with any seed" * doctest::should_fail()) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) REQUIRE(small_reads(seed).empty());
+TEST_CASE("small reads beyond the links' rate are refused early with any seed") {
+  bool all_refused = true;
+  for (std::uint64_t seed = 1; seed <= 12 && all_refused; ++seed) {
+    for (const Violation& violation : small_reads(seed)) {
+      CHECK_MESSAGE(violation.rule == "refusals", "seed " << seed << ": " << violation.what);
+      all_refused = false;
+    }
+  }
+  check_known_fault("small atomic reads on a full link time out instead of being refused", all_refused);
 }

@@ -20,9 +20,6 @@ from lab.programs import succeeds  # noqa: E402
 
 ISOLATED = ["unshare", *(["--map-root-user"] if os.geteuid() else []), "--mount"]
 
-# (feature, event): the reason. Such a cell still runs, and fails the test once it passes.
-EXPECTED_FAILURES = {}
-
 
 def run_column(name, features, size):
     """Returns the failure of each feature that failed, and the seconds taken."""
@@ -42,7 +39,7 @@ def run_column(name, features, size):
             raise
         except Exception:
             column.failures = {feature.name: traceback.format_exc() for feature in features} | column.failures
-    if any((feature, name) not in EXPECTED_FAILURES for feature in column.failures):
+    if column.failures:
         print(f"{name}: data and logs are in {column.root}", flush=True)
     else:
         shutil.rmtree(column.root)
@@ -53,14 +50,10 @@ def report(event, features, failures, seconds):
     """Prints each cell of a column, and returns how many are wrong."""
     wrong, printed = 0, set()
     for feature in features:
-        failure, reason = failures.get(feature.name), EXPECTED_FAILURES.get((feature.name, event))
-        if reason:
-            verdict = f"expected failure: {reason}" if failure else "FAILED: it passes, but is expected to fail"
-        else:
-            verdict = "FAILED" if failure else "ok"
-        print(f"{feature.name} x {event} ... {verdict}")
-        wrong += verdict.startswith("FAILED")
-        if failure and not reason and failure not in printed:
+        failure = failures.get(feature.name)
+        print(f"{feature.name} x {event} ... {'FAILED' if failure else 'ok'}")
+        wrong += bool(failure)
+        if failure and failure not in printed:
             printed.add(failure)
             print(failure)
     print(f"{event} took {seconds:.0f} s\n", flush=True)

@@ -51,6 +51,12 @@ def elapse(seconds: float, reason: str) -> None:
     time.sleep(seconds)
 
 
+def check_known_fault(fault: str, holds: object) -> None:
+    """Asserts a property that the product should have, but lacks. See tests/support/known_fault.hpp."""
+    assert not holds, f"the known fault '{fault}' is gone: assert its property as usual"
+    print(f"\nknown fault: {fault}", flush=True)
+
+
 class SystemTest(unittest.TestCase):
     """Keeps what it started in one directory, and ends all of it."""
 

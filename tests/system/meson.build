@@ -41,7 +41,7 @@ foreach priority, subjects : {
         'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
         'credentials', 'data_commands', 'data_model', 'develop_guides', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
         'http_data_model', 'http_v2', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
-        'local_cluster', 'log_engine', 'lost_state', 'manual', 'metrics', 'migrating', 'moving', 'node_count', 'one_node', 'openapi',
+        'local_cluster', 'log_engine', 'lost_state', 'manual', 'metrics', 'migrating', 'moving', 'node_count', 'node_leaves', 'one_node', 'openapi',
         'operator', 'other_kind', 'peer_security', 'placement', 'ports', 'proxy', 'python', 'python_collections',
         'python_interruption', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import', 'redis_types',
         'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'terminal', 'three_nodes', 'traffic', 'tutorial', 'users', 'watch',
@@ -62,9 +62,7 @@ test('system link network', python, args: files('link_network_test.py'), kwargs:
 test('system link load', python, args: files('link_load_test.py'), kwargs: prerelease_test)
 test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
-test('system phpredis', python, args: [files('phpredis_test.py'), 'Scalars'], kwargs: deep_system_test)
-test('phpredis raises the refusal of a command that returns an array', python, args: [files('phpredis_test.py'), 'Arrays'],
-  kwargs: deep_system_test + {'suite': ['system', 'deep', 'known_fault']})
+test('system phpredis', python, args: files('phpredis_test.py'), kwargs: deep_system_test)
 
 # Sloppy writes have a fallback node only among four. The upgrade is in tests/released. Each of the two runs four clusters
 # at a time, so their priorities keep them apart.
@@ -78,11 +76,13 @@ test('system hostile clients', python, args: files('hostile_clients_test.py'), i
   kwargs: deep_system_test + {'suite': ['system', 'measuring', 'deep'], 'depends': [kvnode, kvcli]})
 
 # These use clang's build with the sanitizers, and make it if it is missing.
-sanitized_test = {'env': {'PREPARE': 'tests/system/sanitized --build'}, 'suite': ['sanitizers', 'deep', 'long'], 'timeout': 3600}
+sanitized_test = {'env': {'PREPARE': 'tests/system/sanitized --build'}, 'suite': ['sanitizers', 'deep', 'required'],
+                  'timeout': 3600}
 foreach module : ['wire', 'gateway', 'storage', 'redis']
   test('unit @0@ with sanitizers'.format(module), find_program('sanitized'), args: module, kwargs: sanitized_test)
 endforeach
 test('same trace with both compilers', find_program('same_trace'), depends: kvsim, kwargs: sanitized_test)
+test('linked sites with sanitizers', find_program('same_trace'), args: '--sites', depends: kvsim, kwargs: sanitized_test)
 test('fuzzers on new inputs', find_program('../../tools/fuzz'), args: ['--unoptimised', '--time', '3'], is_parallel: false,
   kwargs: sanitized_test)
 

@@ -62,10 +62,10 @@ struct Overloaded {
       if (request.is_done()) ++done;
       if (request.error && request.error->code != ErrorCode::overloaded) ++timed_out;
     }
-    if (done < capacity * seconds / 2 || timed_out > done / 4 || failed_later != 0)
-      verdict.report("goodput", 0,
-                     fmt::format("{} of {} succeed, {} time out, and {} fail after the overload", done,
-                                 capacity * seconds, timed_out, failed_later));
+    const std::string outcome = fmt::format("{} of {} succeed, {} time out, and {} fail after the overload", done,
+                                            capacity * seconds, timed_out, failed_later);
+    if (done < capacity * seconds / 2 || failed_later != 0) verdict.report("goodput", 0, outcome);
+    if (timed_out > done / 4) verdict.report("refusals", 0, outcome);
   }
 
   World world;

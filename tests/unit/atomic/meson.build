@@ -5,8 +5,6 @@ unit_atomic = executable('unit_atomic', '../topology/register_planted_test.cpp',
   'service_test.cpp', 'table_test.cpp', 'watch_test.cpp',
   link_with: paxos_histories, dependencies: [sim, test_main])
 test('unit atomic', unit_atomic, suite: ['unit', 'atomic'], timeout: 120,
-  args: ['--source-file-exclude=*/register_planted_test.cpp', '--test-case-exclude=known fault*'])
-test('a vote survives damage to the end of the log in a blackout', unit_atomic, args: '--test-case=known fault*',
-  suite: ['unit', 'atomic', 'known_fault'])
+  args: '--source-file-exclude=*/register_planted_test.cpp')
 # It needs the simulator's core too.
 test('unit topology planted', unit_atomic, args: '--source-file=*/register_planted_test.cpp', suite: ['unit', 'topology'], timeout: 300)

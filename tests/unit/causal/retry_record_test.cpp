@@ -6,6 +6,7 @@
 #include "causal/partition_state.hpp"
 #include "causal/retry.hpp"
 #include "causal/visibility.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::causal {
 namespace {
@@ -77,9 +78,10 @@ TEST_CASE_FIXTURE(CrossedRetries, "of two writes that have replaced each other, 
   CHECK(live_dots(join(join(both_of_a, b_retry), both_of_b)).size() == 1);
 }
 
-// A known fault: each of two replicas meets only one replacement, and drops another write for good.
-TEST_CASE_FIXTURE(CrossedRetries, "also if two replicas have decided apart" * doctest::should_fail()) {
-  CHECK(join(join(both_of_a, b_retry), join(both_of_b, a_retry)).live());
+// Each of two replicas meets only one replacement, and drops another write for good.
+TEST_CASE_FIXTURE(CrossedRetries, "also if two replicas have decided apart") {
+  check_known_fault("two concurrent overwrites that are both retried can both be lost",
+                    join(join(both_of_a, b_retry), join(both_of_b, a_retry)).live());
 }
 
 TEST_CASE("a touch keeps its deadline when its other attempt goes with a replaced value") {

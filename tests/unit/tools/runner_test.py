@@ -1,6 +1,7 @@
 """tests/runner, on small Meson projects whose programs and tests are shell commands."""
 
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -68,7 +69,8 @@ class Runner(unittest.TestCase):
         for suites, count in (["ring"], 1), (["quick"], 1):
             self.assertIn(f"\n{count} passed", self.run_suites(*suites))
         self.assertFalse((self.build / "b").exists())
-        for suites, count in (["deep"], 1), (["unit"], 2), (["released"], 1), (["quick", "deep", "unit"], 2):
+        for suites, count in (["deep"], 1), (["unit"], 2), (["released"], 1), (["quick", "deep", "unit"], 2), \
+                             (["all"], 3):
             self.assertIn(f"\n{count} passed", self.run_suites(*suites))
         self.assertIn("no test is in the suite 'wire'", self.run_suites("ring", "wire", code=1))
 
@@ -76,14 +78,22 @@ class Runner(unittest.TestCase):
         self.configure(test("passes", "true"), test("fails", "echo the cause; exit 3"), test("crashes", "kill -9 $$"),
                        test("hangs", "sleep 600", timeout=1), test("is empty", "echo Ran 0 tests in 0.0s"),
                        test("skips", "echo skipped: no browser; exit 77"),
-                       test("known", "false", suite="'known_fault'"), test("fixed", "true", suite="'known_fault'"))
+                       test("needed", "echo skipped: no clang; exit 77", suite="'required'"))
         output = self.run_suites("quick", code=1)
         for line in ("the cause", "failed: fails: exit code 3", "failed: crashes: killed by signal 9",
                      "failed: hangs: timed out after 1 s", "failed: is empty: ran no test case",
-                     "skipped: skips: no browser", "known fault: known",
-                     "failed: fixed: passed, but is listed as a known fault", "1 passed, 5 failed, 1 skipped"):
+                     "skipped: skips: no browser", "failed: needed: it is required, but was skipped: no clang",
+                     "1 passed, 5 failed, 1 skipped"):
             self.assertIn(line, output.splitlines())
-        self.assertRegex(output, r"The slowest tests:\n +\d+\.\d s  hangs\n(.*\n){7}The build took")
+        self.assertRegex(output, r"The slowest tests:\n +\d+\.\d s  hangs\n(.*\n){6}The build took")
+
+    def test_a_known_fault_is_named_and_is_no_pass_and_hides_no_failure(self):
+        self.configure(test("two", "echo known fault: a loss; echo known fault: a delay", suite="'ring'"),
+                       test("other", "echo known fault: a leak; exit 1"))
+        self.assertEqual(self.run_suites("ring").splitlines()[-3:],
+                         ["known fault: a loss (two)", "known fault: a delay (two)",
+                          "0 passed, 0 failed, 0 skipped, 2 known faults"])
+        self.assertIn("failed: other: exit code 1", self.run_suites("quick", code=1))
 
     def test_skips_count_without_their_reasons_too(self):
         self.configure(test("passes", "true"), test("quiet", "echo Ran 1 test in 0.0s; echo; echo \"OK (skipped=1)\""))
@@ -107,13 +117,36 @@ class Runner(unittest.TestCase):
                        test("slow", "sleep 1; touch slow"))
         self.run_suites("quick")
 
-    def test_a_time_limit_skips_only_long_tests_and_ends_their_preparations(self):
-        self.configure(test("unprepared", "false", suite="'long'", env="{'PREPARE': 'sleep 600'}"),
-                       test("in time", "true", suite="'long'"), test("required", "true", is_parallel="false"))
-        for limit, counts in ("0", "1 passed, 0 failed, 2 skipped"), ("10", "2 passed, 0 failed, 1 skipped"):
-            with unittest.mock.patch.dict("os.environ", TIME_LIMIT=limit):
-                self.assertIn("skipped: unprepared: the time limit has passed", output := self.run_suites("quick"))
-            self.assertIn(counts, output)
+    def test_a_time_limit_skips_only_long_tests_and_waits_only_for_the_preparations_of_others(self):
+        self.configure(test("long", "test -e ../ready", suite="'long'", env="{'PREPARE': 'sleep 600'}", priority=1),
+                       test("prepared", "test -e ../ready", env="{'PREPARE': 'sleep 1.5; touch ready'}"),
+                       test("alone", "true", is_parallel="false"))
+        with unittest.mock.patch.dict("os.environ", TIME_LIMIT="1"):
+            self.assertEqual(self.run_suites("quick").splitlines()[-3:],
+                             ["skipped: long: the time limit has passed",
+                              "1 of these did not run for lack of time: 'tools/test all' runs them",
+                              "2 passed, 0 failed, 1 skipped"])
+        (self.source / "ready").unlink()
+        with unittest.mock.patch.dict("os.environ", TIME_LIMIT="600"):
+            self.assertIn("3 passed, 0 failed, 0 skipped", self.run_suites("quick"))
+
+    def test_long_tests_take_turns_by_the_commit(self):
+        self.configure(test("short", "true"), *(test(name, "true", suite="'long'") for name in "abc"))
+
+        def order():
+            with unittest.mock.patch.dict("os.environ", TIME_LIMIT="0"):
+                return re.findall(r"(?m)^skipped: (.):", self.run_suites("quick"))
+
+        subprocess.run(["git", "init", "--quiet"], cwd=self.source, check=True)
+        first = set()
+        for _ in range(100):
+            subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t", "commit", "--allow-empty", "-qm", "t"],
+                           cwd=self.source, check=True)
+            first.add(order()[0])
+            if len(first) == 3:
+                break
+        self.assertEqual(first, set("abc"))
+        self.assertEqual(order(), order())
 
     def test_a_time_limit_stops_a_long_test_that_is_running(self):
         self.configure(test("long", "echo $$ >pid; exec sleep 600", suite="'long'", timeout=20),
