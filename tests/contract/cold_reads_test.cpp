@@ -121,21 +121,17 @@ TEST_CASE("a failed or damaged background read stops the shard, and all parked c
   }
 }
 
-TEST_CASE("a read-ahead that failed while nobody needed it does not stop the shard once the disk works again") {
-  constexpr int keys = 8;
-  ColdShard cold(keys, 100'000);
+TEST_CASE("the error of a read-ahead fails no later command once the disk works again") {
+  constexpr int keys = 200;
+  ColdShard cold(keys);
   CHECK(cold.turn({Scan{.last = end_of_ring, .rows_max = 1, .bytes_max = 1'000'000}}).empty());
-  REQUIRE(cold.started.size() == 2);  // the first row, and those after it
-  cold.mount.troubles().plan({.mishap = sim::vfs::Mishap::read_error, .nth = 1 + cold.started[1]->count()});
+  cold.mount.troubles().plan({.mishap = sim::vfs::Mishap::read_error, .lasting = true});
   cold.finish_reads();
-  REQUIRE(cold.mount.troubles().struck() == 1);
-  REQUIRE(cold.turn() == std::vector{1});
-  REQUIRE(cold.answers.at(1));
+  REQUIRE(cold.mount.troubles().struck() > 1);  // more than the row that the scan waits for
+  cold.mount.troubles().end();
 
-  for (int key = 0; key < keys; ++key) {
-    const auto answer = cold.shard->read(Get{{}, cold.key(key)});
-    CHECK_MESSAGE(answer, (answer ? "" : answer.error().message));
-  }
+  for (int key = 0; key < keys; ++key) REQUIRE(cold.shard->read(Get{{}, cold.key(key)}));
+  CHECK_FALSE(cold.shard->poisoned());
 }
 
 TEST_CASE("a page of items waits once, as a request, and reads only what it needs") {

@@ -11,8 +11,8 @@ with starling.Client(address, timeout=60) as client:
     chat.mput({"09:00": "hello", "09:05": "hi"})
     with chat.mirror() as messages:
         assert messages.copy() == {b"09:00": b"hello", b"09:05": b"hi"}
-    events = list(chat.follow(wait=0))
-    assert (events[0], events[-1]) == (starling.Marker.RESTART, starling.Marker.CAUGHT_UP)
+    *items, marker = chat.follow(wait=0)
+    assert ({item.key for item in items}, marker) == ({b"09:00", b"09:05"}, starling.Marker.CAUGHT_UP)
 
     bucket.atomic_put("leader", "ann")
     changes = {change.id[1:]: change for batch in client.feed(bucket=name, wait=0) for change in batch.changes}

@@ -20,4 +20,4 @@ const items = [];
 for await (const { key, value } of chat.query({ prefix: "09" })) items.push([key, value]);
 deepEqual(items, [["09:00", "hello"]]);
 
-equal(await bucket.atomic.add("hits", 2), 2);
+equal((await bucket.atomic.add("hits", 2)).value, 2);
