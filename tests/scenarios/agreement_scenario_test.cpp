@@ -338,7 +338,8 @@ TEST_CASE("agreement: values that were written under two rings reach every repli
   }
 }
 
-// Erasing needs the promise of every replica, and a replica promises nothing under another ring.
+// Erasing needs the promise of every replica. The rolled-back one must not vote until a new ring admits it, and two
+// rings stop all changes.
 TEST_CASE("agreement: a deleted atomic key keeps its row under two rings, until the operator has chosen one") {
   AgreementScene scene;
   scene.key = ring::Key::make_atomic("", "counter").value();
@@ -349,11 +350,11 @@ TEST_CASE("agreement: a deleted atomic key keeps its row under two rings, until 
   scene.heal();
   scene.world.run_for(3min);
   CHECK(scene.problems(2).contains("kvcli cluster recover"));
-  CHECK_FALSE(scene.row(2).siblings.empty());
+  CHECK(scene.row(2).live());
 
   REQUIRE(scene.force(2));
   scene.world.run_for(3min);
-  for (HostIndex host = 0; host < 3; ++host) CHECK(scene.row(host).siblings.empty());
+  for (HostIndex host = 0; host < 3; ++host) CHECK_FALSE(scene.row(host).live());
 }
 
 TEST_CASE("agreement: an upgrade finishes after restores, and a snapshot from before it is a new incarnation") {

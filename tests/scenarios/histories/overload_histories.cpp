@@ -152,7 +152,7 @@ constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::page_asked_twice, "bulk", "a node joins over a narrow link", pressure_seeds<Pressure::join>},
     {Bug::hung_replica_awaited, "availability", "a replica hangs", pressure_seeds<Pressure::hung_replica>},
     {Bug::hot_key_not_limited, "goodput", "receipts make each round of a hot key slower", hot_atomic_keys},
-    {Bug::slow_disk_called_hung, "goodput", "a disk takes 250 ms for each value", large_values_on_slow_disks},
+    {Bug::slow_disk_called_hung, "refusals", "a disk takes 250 ms for each value", large_values_on_slow_disks},
     {Bug::replies_not_limited, "goodput", "large replies exceed the links' rate", large_atomic_replies},
     {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", [] { return small_reads(10); }},
     {Bug::round_sent_twice, "bulk", "a link takes two seconds for one atomic value", slow_atomic_rounds},
