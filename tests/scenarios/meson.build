@@ -9,9 +9,10 @@ foreach subject : subjects
   sources += files(subject + '_test.cpp')
 endforeach
 scenarios = executable('scenarios', sources, dependencies: [sim, optimised_test_main])
+further_suites = {'seeds': 'required', 'hundred_join': 'long'}
 foreach subject : subjects
   test(subject.replace('_', ' '), scenarios, timeout: 1800, args: '--source-file=*/@0@_test.cpp'.format(subject),
-    suite: ['scenarios', 'deep', subject == 'seeds' ? 'required' : []], priority: subject == 'seeds' ? 2 : 0)
+    suite: ['scenarios', 'deep', further_suites.get(subject, [])], priority: subject == 'seeds' ? 2 : 0)
 endforeach
 
 # One program, because the simulator's headers take most of the compiler's time. Each file is a test of its own.

@@ -24,7 +24,8 @@ test('system feed', python, args: files('feed_test.py'), env: system_env, depend
   timeout: patience)
 test('system dashboard', python, args: files('dashboard_test.py'), suite: 'system')
 
-# The others are deep. Those with a higher priority take minutes, and begin early so that none runs alone at the end.
+# The others are deep. Those with a priority above 0 are long: they take turns in CI, and otherwise begin early so that none
+# runs alone at the end.
 deep_system_test = {
   'env': system_env, 'suite': ['system', 'deep'], 'timeout': patience,
   'depends': [kvnode, kvcli, kvbench, kvcheck, kvnode_planted, otherbench, starling_lib, pages, example, sessions, loader,
@@ -34,18 +35,19 @@ long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
 prerelease_test = deep_system_test + {'suite': ['released', 'prerelease']}
 foreach priority, subjects : {
   '2': ['package', 'chaos', 'chaos_checked', 'library'],
-  '1': ['change_commands', 'chaos_sites', 'cli', 'client_faults', 'compare', 'compose', 'healing', 'large_values', 'page', 'python_security',
-        'page_data', 'ring_change', 'security'],
-  '0': ['access', 'addresses', 'applications', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption',
-        'backup_increments', 'backup_items', 'link_backup', 'link_commands', 'sites_guide', 'idempotency',
-        'backup_quorum', 'backup_repair', 'bounded_memory', 'certificates', 'client_library', 'completion', 'compression',
-        'credentials', 'data_commands', 'data_model', 'develop_guides', 'expiry', 'export', 'file_access', 'gunicorn', 'http',
-        'http_data_model', 'http_v2', 'import_files', 'install_guide', 'installed', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'listing',
-        'local_cluster', 'log_engine', 'lost_state', 'manual', 'metrics', 'migrating', 'moving', 'node_count', 'node_leaves', 'one_node', 'openapi',
-        'operator', 'other_kind', 'peer_security', 'placement', 'ports', 'proxy', 'python', 'python_collections',
-        'python_interruption', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import', 'redis_types',
-        'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'terminal', 'three_nodes', 'traffic', 'tutorial', 'users', 'watch',
-        'watch_and_lock', 'zone_clients'],
+  '1': ['access', 'applications', 'certificates', 'change_commands', 'chaos_sites', 'cli', 'client_faults', 'compare',
+        'compose', 'data_model', 'expiry', 'failover_examples', 'healing', 'installed', 'large_values', 'link_network',
+        'listing', 'lost_state', 'node_count', 'page', 'page_data', 'peer_security', 'python_interruption', 'python_security',
+        'ring_change', 'security', 'sites_guide', 'three_nodes'],
+  '0': ['addresses', 'atomic_items', 'backup', 'backup_data_model', 'backup_encryption', 'backup_increments', 'backup_items',
+        'backup_quorum', 'backup_repair', 'bounded_memory', 'client_library', 'completion', 'compression', 'credentials',
+        'data_commands', 'develop_guides', 'export', 'file_access', 'gunicorn', 'http', 'http_data_model', 'http_v2',
+        'idempotency', 'import_files', 'install_guide', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'link_backup',
+        'link_commands', 'local_cluster', 'log_engine', 'manual', 'metrics', 'migrating', 'moving', 'node_leaves', 'one_node',
+        'openapi', 'operator', 'optimise', 'other_kind', 'phpredis', 'placement', 'ports', 'proxy', 'python',
+        'python_collections', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import',
+        'redis_types', 'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'terminal', 'traffic', 'tutorial',
+        'users', 'watch', 'watch_and_lock', 'zone_clients'],
 }
   foreach name : subjects
     test('system ' + name.replace('_', ' '), python, args: files(name + '_test.py'), priority: priority.to_int(),
@@ -57,18 +59,14 @@ test('system typescript', python, args: files('typescript_test.py'),
   kwargs: deep_system_test + {'suite': ['system', 'deep', 'typescript'], 'depends': [kvnode, kvcli]})
 test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
 test('system openapi client', python, args: files('openapi_client_test.py'), kwargs: deep_system_test + {'depends': kvnode})
-test('system failover examples', python, args: files('failover_examples_test.py'), kwargs: deep_system_test)
-test('system link network', python, args: files('link_network_test.py'), kwargs: long_system_test)
 test('system link load', python, args: files('link_load_test.py'), kwargs: prerelease_test)
-test('system optimise', python, args: files('optimise_test.py'), kwargs: deep_system_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
-test('system phpredis', python, args: files('phpredis_test.py'), kwargs: deep_system_test)
 
 # Sloppy writes have a fallback node only among four. The upgrade is in tests/released. Each of the two runs four clusters
 # at a time, so their priorities keep them apart.
 crossings = [files('crossings_test.py'), '--without', 'upgrade']
 test('system crossings of four nodes', python, args: [crossings, '--nodes', '4'], priority: 2, kwargs: long_system_test)
-test('system crossings', python, args: crossings, priority: 1, kwargs: deep_system_test)
+test('system crossings', python, args: crossings, priority: 1, kwargs: long_system_test)
 test('system crossings with a link', python, args: [crossings, '--linked'], kwargs: prerelease_test)
 
 # It measures latencies, so it has the machine for itself.
