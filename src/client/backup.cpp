@@ -1,7 +1,5 @@
 #include "starling/backup.hpp"
 
-#include <thread>
-
 #include "client/atomic_type.hpp"
 #include "client/implementation.hpp"
 
@@ -56,16 +54,9 @@ void Backup::read_ranges(std::uint32_t partition, std::string_view ranges, std::
 }
 
 Result<NodeInfo> Backup::member_info(milliseconds timeout) {
-  const Instant deadline = Loop::now() + client_.impl_->timeout_of(timeout);
-  for (Target target = Target::cluster; Loop::now() < deadline; target = Target::member) {
-    auto call = client_.impl_->new_call(protocol::method("node.info"), {}, {}, timeout);
-    call->target = target;
-    call->deadline = deadline;
-    Result<NodeInfo> info = client_.impl_->run<NodeInfo>(std::move(call));
-    if (!info || !info->cluster_id.empty()) return info;
-    std::this_thread::sleep_for(20ms);
-  }
-  return refuse(ErrorCode::not_ready, "no node that answers is a member of a cluster");
+  auto call = client_.impl_->new_call(protocol::method("node.info"), {}, {}, timeout);
+  call->target = Target::cluster;
+  return client_.impl_->run<NodeInfo>(std::move(call));
 }
 
 Result<void> Backup::finished(milliseconds age, milliseconds timeout) {

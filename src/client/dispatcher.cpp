@@ -98,10 +98,11 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   if (router_.dial_for(call)) disturbed_ = Loop::now();
   call.asked = router_.choose(call);
   if (!call.asked) {
-    if (router_.is_locked_out(call)) return finish_failed(msgid, call, router_.no_node_error(true));
+    if (router_.is_locked_out(call)) return finish_failed(msgid, call, router_.no_node_error(call, true));
     const bool refused_earlier = router_.retry_logins_refused_before(call.began);
-    if (options_.fail_fast && call.target != Target::transfer && !refused_earlier && router_.nobody_can_be_reached())
-      finish_failed(msgid, call, router_.no_node_error());
+    if (options_.fail_fast && call.target != Target::transfer && !refused_earlier &&
+        router_.nobody_can_be_reached(call.target))
+      finish_failed(msgid, call, router_.no_node_error(call));
     return;
   }
   if (const Features missing = call.request.needs() & ~call.asked->features(); missing != 0)
@@ -285,7 +286,7 @@ void Dispatcher::on_unusable(Endpoint& endpoint, const std::string& why) {
     std::string words = "lost " + endpoint.name() + ": " + why;
     on_attempt_failed(msgid, call, {api::ErrorCode::connection_lost, call.unanswered(), std::move(words), {}});
   });
-  if (!options_.fail_fast || !router_.nobody_can_be_reached()) return;
+  if (!options_.fail_fast || !router_.nobody_can_be_reached(Target::member)) return;
   for_calls([](const Call& call) { return !call.asked && call.target != Target::transfer; },
             [&](std::uint32_t msgid, Call& call) { attempt(msgid, call); });
 }
@@ -313,7 +314,7 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
   }
   if (!call.asked && now < call.deadline) return attempt(msgid, call);
   if (!call.asked)
-    return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error());
+    return finish_failed(msgid, call, call.last_error ? *std::move(call.last_error) : router_.no_node_error(call));
   // Others are asked first for a while. The calls of others there have their own time.
   if (call.asked->last_progress() < call.attempt_began) call.asked->doubt();
   std::string words = "the node did not answer in time";

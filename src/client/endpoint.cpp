@@ -59,6 +59,12 @@ void Endpoint::greet() {
   connection_.send(hello_msgid, hello_request(client_name_, login_.token_for(connection_.fingerprint())));
 }
 
+void Endpoint::ask_for_cluster(Instant now) {
+  if (!usable_ || !cluster_id_.empty() || now < next_cluster_question_) return;
+  next_cluster_question_ = now + 200ms;
+  greet();
+}
+
 void Endpoint::retry_soon() { next_try_ = std::min(next_try_, failed_at_ + 2 * first_pause); }
 
 /// The look-up goes on, and the connection has its time when it has come.

@@ -72,6 +72,8 @@ class Endpoint final : private Connection::Listener {
   /// Connects if it is time to; asks a node that owes answers and is silent if it is there, and gives it up in the end.
   void tick(Instant now);
   void send(std::uint32_t msgid, const Request& request);
+  /// Has a node that was in no cluster tell its cluster again, unless it was asked a moment ago.
+  void ask_for_cluster(Instant now);
   void give_up(const std::string& why) { on_broken(connection_, why); }
   /// Gives up a connection whose login the node no longer accepts. The next one may have a newer login, so this is not
   /// yet a failure.
@@ -118,6 +120,7 @@ class Endpoint final : private Connection::Listener {
   Instant next_try_;
   Instant began_;  ///< this try
   Instant give_up_at_;
+  Instant next_cluster_question_;
 
   // Of a usable one.
   std::size_t owed_{};                 ///< answers

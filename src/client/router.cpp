@@ -36,8 +36,11 @@ Endpoint* Router::add_endpoint(HostPort address, bool configured) {
 
 void Router::tick(Instant now) {
   dial_spares(now);
-  for (const auto& endpoint : endpoints_) endpoint->tick(now);
-  if (cluster_.empty()) find_cluster();
+  for (const auto& endpoint : endpoints_) {
+    endpoint->tick(now);
+    if (is_outsider(*endpoint)) endpoint->ask_for_cluster(now);
+  }
+  find_cluster();
 }
 
 void Router::on_usable() {
@@ -55,6 +58,8 @@ bool Router::learn(api::RingInfo ring) {
   has_ring_ = true;
   const bool changed = view_.learn(std::move(ring));
   map_members();
+  for (const auto& endpoint : endpoints_)
+    if (is_outsider(*endpoint)) endpoint->ask_for_cluster(Loop::now());
   return changed;
 }
 
@@ -116,7 +121,9 @@ bool Router::dial_for(const Call& call) {
 }
 
 void Router::dial_spares(Instant now) {
-  const auto is_live = [](const auto& endpoint) { return !endpoint->dormant() && !endpoint->failed(); };
+  const auto is_live = [this](const auto& endpoint) {
+    return !endpoint->dormant() && !endpoint->failed() && !is_outsider(*endpoint);
+  };
   std::ptrdiff_t wanted = connections_min - std::ranges::count_if(endpoints_, is_live);
   if (std::exchange(out_of_nodes_, false) && now >= next_dial_ && wanted < 1) wanted = 1;
   for (const auto& endpoint : endpoints_) {
@@ -129,7 +136,8 @@ void Router::dial_spares(Instant now) {
 Endpoint* Router::choose(const Call& call) {
   if (!prefers_zone(call)) return best_connected(call);
   Endpoint* wanted = choose_by_zone(call);
-  if (wanted && wanted->usable()) return wanted;
+  if (wanted && wanted->usable())
+    return is_of_cluster(*wanted) && !is_outsider(*wanted) ? wanted : best_connected(call);
   if (wanted) dial(*wanted);
   const Instant half_time = call.began + (call.deadline - call.began) / 2;
   const bool waits = (wanted || !has_ring_) && Loop::now() < std::min(wait_until_, half_time);
@@ -140,6 +148,7 @@ Endpoint* Router::best_connected(const Call& call) {
   candidates_.clear();
   auto add = [&](Endpoint* endpoint) {
     if (endpoint && endpoint->usable() && is_of_cluster(*endpoint) &&
+        (call.target == Target::node || !is_outsider(*endpoint)) &&
         std::ranges::find(candidates_, endpoint) == candidates_.end())
       candidates_.push_back(endpoint);
   };
@@ -152,7 +161,7 @@ Endpoint* Router::best_connected(const Call& call) {
       Endpoint* endpoint = endpoints_[(first + i) % endpoints_.size()].get();
       if (anyone || endpoint->configured()) add(endpoint);
     }
-    // A given node that has left, or has lost its disk, may run again without being a member.
+    // A given node that has left may run again, and refuse all calls.
     const bool was_not_ready = call.last_error && call.last_error->code == api::ErrorCode::not_ready;
     if ((candidates_.empty() || was_not_ready) && call.target == Target::cluster)
       for (const auto& endpoint : endpoints_) add(endpoint.get());
@@ -166,6 +175,10 @@ Endpoint* Router::best_connected(const Call& call) {
 
 bool Router::is_of_cluster(const Endpoint& endpoint) const {
   return endpoint.cluster_id().empty() || endpoint.cluster_id() == cluster_;
+}
+
+bool Router::is_outsider(const Endpoint& endpoint) const {
+  return endpoint.cluster_id().empty() && endpoint.usable() && !cluster_.empty() && view_.known();
 }
 
 void Router::find_cluster() {
@@ -210,8 +223,10 @@ void Router::forget_old_addresses(const std::function<bool(const Endpoint&)>& ha
   });
 }
 
-bool Router::nobody_can_be_reached() const {
-  return std::ranges::all_of(endpoints_, [](const auto& one) { return one->failed() && !one->stalled(); });
+bool Router::nobody_can_be_reached(Target target) const {
+  return std::ranges::all_of(endpoints_, [&](const auto& one) {
+    return (target == Target::node && !one->configured()) || (one->failed() && !one->stalled());
+  });
 }
 
 bool Router::is_locked_out(const Call& call) const {
@@ -224,15 +239,16 @@ bool Router::is_locked_out(const Call& call) const {
   return refused;
 }
 
-api::Error Router::no_node_error(bool locked_out) const {
+api::Error Router::no_node_error(const Call& call, bool locked_out) const {
   using enum api::ErrorCode;
   api::ErrorCode code = locked_out ? unauthenticated : connection_lost;
   std::string causes;
   for (const auto& endpoint : endpoints_) {
-    if (endpoint->dormant()) continue;
+    if (endpoint->dormant() || (call.target == Target::node && !endpoint->configured())) continue;
     if (!locked_out && (endpoint->failure() == overloaded || endpoint->failure() == not_ready))
       code = endpoint->failure();
-    causes += ' ' + endpoint->name() + " (" + (endpoint->why().empty() ? "no answer yet" : endpoint->why()) + ")";
+    const std::string silence = is_outsider(*endpoint) ? "it is in no cluster" : "no answer yet";
+    causes += ' ' + endpoint->name() + " (" + (endpoint->why().empty() ? silence : endpoint->why()) + ")";
   }
   return {code, {}, (code == connection_lost ? "no node can be reached:" : "cannot log in:") + causes, {}};
 }

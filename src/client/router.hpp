@@ -41,11 +41,12 @@ class Router {
   const ClusterView& view() const { return view_; }
 
   bool reaches_all_members() const;
-  bool nobody_can_be_reached() const;
+  /// Returns whether every node that a call with this target may ask has failed, and not just by being slow.
+  bool nobody_can_be_reached(Target target) const;
   /// Returns whether every node that the call may ask has failed, some by refusing the login since the call began.
   bool is_locked_out(const Call& call) const;
   /// Returns why no node could be asked, with each node's cause.
-  api::Error no_node_error(bool locked_out = false) const;
+  api::Error no_node_error(const Call& call, bool locked_out = false) const;
   /// Redials those nodes soon, since the login file or the users may have changed. Returns whether there are any.
   bool retry_logins_refused_before(Instant time);
 
@@ -66,6 +67,9 @@ class Router {
   /// Adopts the cluster of the first configured node that answers, and disconnects from nodes of other clusters.
   void find_cluster();
   bool is_of_cluster(const Endpoint& endpoint) const;
+  /// Returns whether the node was in no cluster when it last said, although the client knows its own. It may be in
+  /// another one by now, so it gets only the calls that are about itself.
+  bool is_outsider(const Endpoint& endpoint) const;
   /// Matches members to endpoints, and creates the missing endpoints.
   void map_members();
   Endpoint* add_endpoint(HostPort address, bool configured);

@@ -2,6 +2,7 @@
 
 import json
 import os
+import signal
 import subprocess
 
 import harness
@@ -18,15 +19,17 @@ class NodeLeaves(harness.SystemTest):
         self.given.call("kv.mput", [[f"key{i}", os.urandom(500)] for i in range(KEYS // 2)], {})
         self.given.call("kv.mput", [[f"key{i}", os.urandom(500)] for i in range(KEYS // 2, KEYS)], {})
 
-    def begin(self, *words, wrapper=(), **options):
+    def begin(self, *words, wrapper=(), first_line=None, **options):
         """Starts kvcli at the node that will leave, and returns once it knows the ring."""
         log = self.root / f"{words[0]}.log"
         command = [*wrapper, program("kvcli"), "--verbose", "-n", self.given.settings["listen.client"], *words]
         with log.open("w") as errors:
             process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True, **options)
-        self.addCleanup(process.communicate)
+        self.enterContext(process)
         self.addCleanup(process.kill)
         process.log = log
+        if first_line:
+            print(first_line, file=process.stdin, flush=True)
         self.wait_until(lambda: "the ring has epoch" in log.read_text(), log.read_text)
         return process
 
@@ -68,6 +71,38 @@ class NodeLeaves(harness.SystemTest):
         self.leave()
         self.finish(importing, json.dumps({"key": "session", "values": ["v"], "expires_ms": [in_an_hour]}) + "\n")
         self.assertEqual(self.others[0].call("kv.get", "session", {})[b"values"], [b"v"])
+
+    def test_commands_of_a_shell_that_began_before(self):
+        shell = self.begin("shell", stdin=subprocess.PIPE, first_line="status")
+        self.leave()
+        self.assertIn(str(KEYS), self.finish(shell, f"backup {self.root}/backup\nrestore {self.root}/backup\ncount ''\n"))
+        self.assertNotIn("kvcli:", shell.log.read_text())
+
+    def test_no_command_moves_to_a_new_cluster_at_the_same_addresses(self):
+        shell = self.begin("shell", stdin=subprocess.PIPE, first_line="status")
+        for node in self.nodes:
+            node.kill()
+        connected = shell.log.read_text().count("connected to")
+        for node in self.nodes:
+            node.settings["node.data_dir"] += "-new"
+            node.start()
+        self.wait_until(lambda: shell.log.read_text().count("connected to") > connected)
+        harness.found(self.nodes)[0].call("kv.put", "k", "of the new cluster")
+        shell.communicate("delete k\n", harness.PATIENCE)
+        self.assertEqual(self.given.call("kv.get", "k", {})[b"values"], [b"of the new cluster"])
+        self.assertIn("it belongs to cluster", shell.log.read_text())
+
+    def test_reconciling_whose_node_dies_during_a_step(self):
+        for node in self.others:
+            node.stop()
+            node.settings["transfer.rate"] = "64KiB"
+            node.start("ready:")
+        reconciling = self.begin("cluster", "reconcile", ",".join(node.name for node in self.others), "--wait")
+        self.wait_until(lambda: "has begun" in reconciling.log.read_text(), reconciling.log.read_text)
+        self.given.process.send_signal(signal.SIGSTOP)
+        harness.elapse(2, "the next step is sent to the frozen node")
+        self.given.kill()
+        self.assertIn("Reconciled", self.finish(reconciling))
 
     def test_reconciling_without_that_node(self):
         wanted = ",".join(node.name for node in self.others)

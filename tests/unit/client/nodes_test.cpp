@@ -86,9 +86,10 @@ FakeNode::Script member_of(std::string cluster) {
 TEST_CASE("calls about the cluster go to a member once the given node has left") {
   auto given = std::make_unique<FakeNode>("1", member_of(""));
   FakeNode member("2", member_of("aa"));
+  member.set_cluster("aa");
   given->set_ring(ring_of({{"2", member.address()}}));
   api::Client client = client_of({given->address()}, {.timeout = 2s});
-  wait_until([&] { return member.greetings() > 0; });
+  wait_until([&] { return api::Buckets(client).list().error().code == Code::denied; });
 
   SUBCASE("and runs again") {}
   SUBCASE("and has exited") {

@@ -8,6 +8,7 @@
 #include "base/words.hpp"
 #include "kvcli/output/output.hpp"
 #include "kvcli/session/each_member.hpp"
+#include "starling/backup.hpp"
 #include "starling/buckets.hpp"
 
 namespace starling::cli {
@@ -48,7 +49,7 @@ api::Result<backup::Quorums> find_quorums(const Session& session, api::Client& c
                           static_cast<std::uint32_t>(std::ranges::count_if(ring.members, is_down)));
   const auto info = [](api::Client& member) { return member.info(); };
   auto nodes = ask_each_member(session, ring.cluster_id, ring.members, std::chrono::seconds(3), info);
-  const auto own = info(client);
+  const auto own = api::Backup(client, 0).member_info();
   if (!own) return own.error();
   nodes.push_back(*own);
   for (const api::NodeInfo& node : nodes) quorums.add_node(node.r, node.w);
@@ -100,6 +101,10 @@ ExitCode run_job(Session& session, const backup::Buckets& buckets,
   if (!quorums) return report(quorums.error());
   const Settings& settings = session.settings;
   api::ClientOptions options = session.client_options(settings.nodes);
+  // The given nodes may have left while a question waited for its answer.
+  if (!(*session.client())->info())
+    for (const api::Member& member : ring->members)
+      if (member.in_ring && !member.client_address.empty()) options.nodes.push_back(member.client_address);
   options.fail_fast = false;
   options.attempt_timeout = std::chrono::seconds(5);  // bulk requests queue behind each other
   options.cluster = ring->cluster_id;

@@ -39,7 +39,10 @@ class Reconciler {
       clients_.emplace(node, *std::move(opened));
     }
     StepResult result = clients_.at(node).reconcile(wanted, arguments_.options);
-    if (!result) clients_.erase(node);  // it may return with an empty disk, or in a new cluster
+    // A client stays with its cluster. Only --watch goes on with a new one, once no member of the old one answers.
+    const bool is_gone = !result && result.error().code == api::ErrorCode::connection_lost &&
+                         result.error().outcome == api::Outcome::refused;
+    if (is_gone && arguments_.watch) clients_.erase(node);
     return result;
   }
 

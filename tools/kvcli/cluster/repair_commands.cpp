@@ -144,6 +144,13 @@ class Everybody {
     return count;
   }
 
+  /// Stops counting the nodes that have left the ring meanwhile as missing.
+  void forget_former_members(const api::RingInfo& ring) {
+    std::erase_if(missing_, [&](const auto& entry) {
+      return std::ranges::none_of(ring.members, [&](const auto& one) { return one.in_ring && one.id == entry.first; });
+    });
+  }
+
   /// Returns a message for each member that takes no part, by its id.
   const std::map<std::string, std::string>& missing() const { return missing_; }
 
@@ -246,6 +253,8 @@ ExitCode repair_now(Session& session, api::Client& client, const std::optional<s
     std::this_thread::sleep_for(ask_again);
   }
   progress.clear();
+  if (!everybody.missing().empty())
+    if (const auto ring = client.ring(); ring && !ring->members.empty()) everybody.forget_former_members(*ring);
   return tell(everybody, last, partition.has_value(), session.settings.format);
 }
 

@@ -95,6 +95,7 @@ api::Result<api::Status> Watch::ask() {
   std::ranges::rotate(others_, others_.begin() + 1);
   api::ClientOptions options = session_.client_options({others_.back()});
   options.timeout = 5s;
+  options.cluster = cluster_;
   api::Result<api::Client> opened = api::Client::open(std::move(options));
   if (!opened) return std::unexpected(std::move(opened).error());
   another_ = *std::move(opened);
@@ -108,7 +109,9 @@ void Watch::remember_others(const api::Status& status) {
   for (const api::Member& member : status.members)
     if (member.in_ring && !member.self && member.state == "alive" && !member.client_address.empty())
       others.push_back(member.client_address);
-  if (!others.empty()) others_ = std::move(others);
+  if (others.empty()) return;
+  others_ = std::move(others);
+  cluster_ = status.cluster_id;
 }
 
 /// As long as a settled ring is not what it could be, a further change follows by itself.

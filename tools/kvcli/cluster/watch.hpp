@@ -46,6 +46,7 @@ class Watch {
   std::optional<api::Client> another_;  ///< asked in place of the first
   std::vector<std::string> leaving_;
   std::vector<std::string> others_;     ///< where members answer clients, the one that is asked aside
+  std::string cluster_;                 ///< their id
   tools::Interrupt interrupt_;
   Progress progress_{"partitions"};
   Clock::time_point answered_ = Clock::now();
