@@ -42,14 +42,20 @@ class Trial {
     for (ClusterRun& cluster : clusters_)
       std::ranges::move(cluster.draw_faults(length_of(config_)), std::back_inserter(drawn));
     for (Fault& fault : drawn) name_site(fault);
-    if (!config_.faults.empty()) drawn = build_faults();  // after the draw, which the seed's later choices follow
+    if (config_.faults) drawn = build_faults();  // after the draw, which the seed's later choices follow
     std::ranges::stable_sort(drawn, {}, &Fault::begins);
     std::map<std::size_t, Fault> chosen;
     for (std::size_t number = 0; number < drawn.size(); ++number) {
       Fault& fault = drawn[number];
-      if ((!config_.only || config_.only->contains(number)) && fault.begins < world().now() + lasting())
+      if (config_.only && !config_.only->contains(number)) continue;
+      if (fault.begins < world().now() + lasting())
         chosen.emplace(number, std::move(fault));
+      else if (config_.faults)
+        refuse_scenario(fmt::format("fault {} begins after the faults' end at {} ms: move it, or leave it out with --only",
+                                    number, lasting() / 1ms));
     }
+    if (config_.faults && config_.only && !config_.only->empty() && *config_.only->rbegin() >= drawn.size())
+      refuse_scenario(fmt::format("there is no fault {}", *config_.only->rbegin()));
     return chosen;
   }
 
@@ -67,19 +73,20 @@ class Trial {
 
   std::vector<Fault> build_faults() {
     std::vector<Fault> faults;
-    for (const FaultSpec& spec : config_.faults) {
+    for (const FaultSpec& spec : *config_.faults) {
       std::optional<Fault> fault = build_fault(spec);
       if (fault) name_site(*fault);
       const std::string description = fault ? spec_of(*fault, world().now()).description : "";
       if (fault && (spec.description.empty() || spec.description == description))
         faults.push_back(*std::move(fault));
       else
-        result_.violations.push_back(
-            {"scenario", fmt::format("the fault '{}' {}: correct its numbers", to_text(spec),
-                                     fault ? "would be '" + description + "'" : "cannot happen in this cluster")});
+        refuse_scenario(fmt::format("the fault '{}' {}: correct its numbers", to_text(spec),
+                                    fault ? "would be '" + description + "'" : "cannot happen in this cluster"));
     }
     return faults;
   }
+
+  void refuse_scenario(std::string why) { result_.violations.push_back({"scenario", std::move(why)}); }
 
   void name_site(Fault& fault) const {
     if (links_) fault.what = fmt::format("site {}: {}", fault.site, fault.what);
@@ -222,6 +229,8 @@ TrialResult run_trial(const TrialConfig& config) {
   mallopt(M_MMAP_MAX, 0);
   mallopt(M_TRIM_THRESHOLD, 1 << 30);
 #endif
+  if (config.faults && !config.faults->empty() && !draws_faults(config))
+    return {.seed = config.seed, .violations = {{"scenario", "pressure, scaling and maintenance take no faults"}}};
   TrialResult result = config.scaling    ? run_scaling(config)
                        : config.pressure ? run_under_pressure(config)
                                          : Trial(config).run();

@@ -45,9 +45,9 @@ struct TrialConfig {
   bool keeps_log{};
   std::optional<std::size_t> followed_key{};  ///< the log also shows each change of its rows
   std::uint64_t schedule{};  ///< see WorldConfig
-  /// Unless it is empty, these faults happen in place of those that the seed draws. One that cannot be built as it is
-  /// described violates the rule `scenario`.
-  std::vector<FaultSpec> faults{};
+  /// These faults happen in place of those that the seed draws. One that cannot happen as it is described, and that
+  /// `only` does not leave out, violates the rule `scenario`.
+  std::optional<std::vector<FaultSpec>> faults{};
 };
 
 struct TrialResult {

@@ -348,6 +348,9 @@ TEST_CASE("agreement: a deleted atomic key keeps its row under two rings, until 
   REQUIRE(scene.count(2) == "1");
   REQUIRE(scene.succeeds(2, port::AtomicRequest{scene.key, {.kind = wire::AtomicOperation::Kind::remove}}));
   scene.heal();
+  scene.world.run_for(5s);
+  scene.snapshots[1] = scene.world.host(1).disk().copy();
+  scene.roll_back(1);  // now it knows that it has lost votes
   scene.world.run_for(3min);
   CHECK(scene.problems(2).contains("kvcli cluster recover"));
   CHECK(scene.row(2).live());

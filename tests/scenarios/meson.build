@@ -61,6 +61,8 @@ foreach name, arguments : {
     suite: ['scenarios', 'deep', 'required', further_suites.get(name, [])])
 endforeach
 
+test('saving a failure', python, args: [files('saving_test.py'), kvsim], suite: ['scenarios', 'deep', 'sim'], timeout: 900)
+
 # Failures that `kvsim --save` has recorded, with their modules.
 foreach name, module : {
   'atomic-rows-under-two-rings': 'sim',

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <filesystem>
 
 #include "base/duration_text.hpp"
 #include "common/version.hpp"
+#include "kvsim/scenario.hpp"
 #include "ring/ring.hpp"
 
 namespace starling::kvsim {
@@ -39,6 +41,7 @@ std::set<std::size_t> numbers_of(const std::vector<std::string>& words) {
 std::vector<sim::FaultSpec> parse_faults(const std::vector<std::string>& lines) {
   std::vector<sim::FaultSpec> faults;
   for (const std::string& line : lines) {
+    if (line == "none") continue;
     auto fault = sim::parse_fault_spec(line);
     if (!fault) throw CLI::ValidationError(fmt::format("the fault '{}' is not {}", line, fault_syntax));
     faults.push_back(*std::move(fault));
@@ -55,13 +58,19 @@ void add_scenarios(CLI::App& app, Plan& plan) {
   app.add_option_function<std::vector<std::string>>(
          "--fault", [&plan](const std::vector<std::string>& lines) { plan.faults = parse_faults(lines); },
          fmt::format("In place of the drawn faults: {}; repeatable", fault_syntax))
-      ->excludes("--pressure", "--scaling", "--maintenance", "--all-options")
-      ->option_text("TEXT");
+      ->option_text("TEXT|none");
   app.add_option("--save", plan.save, "Minimize the (first) failure, and write it as a scenario of many schedules")
       ->check(CLI::NonexistentPath)
+      ->check([](const std::string& file) {
+        const bool has_folder = !file.empty() && std::filesystem::is_directory(std::filesystem::absolute(file).parent_path());
+        return has_folder ? "" : "name a new file in a folder that exists";
+      })
       ->excludes("--jobs", "--json", "--log")
       ->option_text("FILE");
-  app.set_config("--scenario", "", "Take further options from this file, as --save writes it")->option_text("FILE");
+  app.set_config("--scenario", "", "Take further options from this file, as --save writes it")
+      ->check(CLI::ExistingFile)
+      ->option_text("FILE");
+  app.config_formatter(scenario_format());
   app.allow_config_extras(CLI::config_extras_mode::error);
 }
 

@@ -91,7 +91,9 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
     command += trial.only->empty() ? " --only none" : fmt::format(" --only {}", fmt::join(*trial.only, ","));
   if (trial.stop_after) command += fmt::format(" --stop-after {}ms", *trial.stop_after / std::chrono::milliseconds(1));
   if (trial.schedule != 0) command += fmt::format(" --schedule {}", trial.schedule);
-  for (const sim::FaultSpec& fault : trial.faults) command += fmt::format(" --fault '{}'", to_text(fault));
+  if (!trial.faults) return command;
+  if (trial.faults->empty()) command += " --fault none";
+  for (const sim::FaultSpec& fault : *trial.faults) command += fmt::format(" --fault '{}'", to_text(fault));
   return command;
 }
 

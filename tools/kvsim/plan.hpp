@@ -25,7 +25,7 @@ struct Plan {
   const sim::Mutant* mutant{};                          ///< the bug that is planted, if any
   std::optional<std::set<std::size_t>> only;            ///< of the drawn faults; without it all of them
   std::optional<std::chrono::milliseconds> stop_after;  ///< of simulated time: then the cluster is healed
-  std::vector<sim::FaultSpec> faults;                   ///< in place of the drawn ones
+  std::optional<std::vector<sim::FaultSpec>> faults;    ///< in place of the drawn ones
   std::string save;                                     ///< the file for the scenario of the first failure
   sim::RingChanges ring_changes = sim::RingChanges::by_seed;
   bool backups{};

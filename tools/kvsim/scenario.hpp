@@ -1,5 +1,8 @@
 #pragma once
 
+#include <CLI/CLI.hpp>
+#include <memory>
+
 #include "kvsim/minimize.hpp"
 #include "kvsim/plan.hpp"
 
@@ -11,5 +14,8 @@ namespace starling::kvsim {
 /// and asks for as many schedules as it took to see the failure several times. Prints that rate. Returns false if the
 /// file cannot be written.
 bool save_scenario(const Plan& plan, const Shortest& failure);
+
+/// Returns the reader of such files. It takes the lines in any order, and refuses a file without a seed or faults.
+std::shared_ptr<CLI::Config> scenario_format();
 
 }  // namespace starling::kvsim

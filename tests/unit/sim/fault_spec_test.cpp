@@ -14,8 +14,10 @@ std::vector<FaultSpec> through_text(std::vector<FaultSpec> specs) {
 }
 
 std::string scenario_error(const char* fault) {
-  const TrialResult result = run_trial(
-      {.hosts = 3, .faults_for = 1s, .ring_changes = RingChanges::never, .faults = {parse_fault_spec(fault).value()}});
+  const TrialResult result = run_trial({.hosts = 3,
+                                        .faults_for = 1s,
+                                        .ring_changes = RingChanges::never,
+                                        .faults = std::vector{parse_fault_spec(fault).value()}});
   return !result.violations.empty() && result.violations[0].rule == "scenario" ? result.violations[0].what : "";
 }
 
@@ -46,7 +48,7 @@ TEST_CASE("the text of a seed's faults gives its trace, and other schedules give
     config.schedule = 1;
     CHECK(run_trial(config).trace != trace);
     CHECK(fault_specs_of(config) == drawn);
-    config.faults.pop_back();
+    config.faults->pop_back();
     CHECK(fault_specs_of(config).size() == drawn.size() - 1);
   }
 }
@@ -55,6 +57,7 @@ TEST_CASE("a fault that cannot be built as it is described fails the run") {
   CHECK(scenario_error("kill 0 1 0.1 0.5") == "");
   CHECK(scenario_error("kill 0 1 0.1 0.5: n1 is killed; then n1 starts") == "");
   CHECK(scenario_error("kill 0 2 0.1 0.5: n1 is killed; then n1 starts").contains("would be 'n2 is killed"));
+  CHECK(scenario_error("kill 0 1 30 31").contains("begins after"));
   for (const char* fault : {"kill 0 3 0.1 0.5", "kill 1 0 0.1 0.5", "kill 0 1 0.1 0.5 7", "full_disk 0 1 0.1 0.5",
                             "full_disk 0 1 0.1 0.5 2", "join 0 1 0.1 0.5 0", "site_loss 0 1 0.1 0.5"})
     CHECK_MESSAGE(scenario_error(fault).contains("cannot happen"), std::string(fault));
