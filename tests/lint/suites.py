@@ -35,17 +35,27 @@ def idle_files() -> list[str]:
     return problems
 
 
-def unnamed_faults() -> list[str]:
-    files = [path for pattern in ("*.?pp", "*.py", "meson.build") for path in (ROOT / "tests").rglob(pattern)]
-    return [f"{path.relative_to(ROOT)} expects any failure: use check_known_fault()" for path in files
-            if path != Path(__file__).resolve() and EXPECTS_ANY_FAILURE.search(path.read_text())]
+def unnamed_faults(tests: list[dict[str, Any]]) -> list[str]:
+    """Returns a problem for each file with a known fault that CI's summary might not name."""
+    skippable = " ".join(word for test in tests if may_be_skipped(test) for word in test["cmd"])
+    problems = []
+    for path in (path for pattern in ("*pp", "*_test.py", "meson.build") for path in (ROOT / "tests").rglob(pattern)):
+        if EXPECTS_ANY_FAILURE.search(text := path.read_text()):
+            problems.append(f"{path.relative_to(ROOT)} expects any failure: use check_known_fault()")
+        if "check_known_fault(" in text and f"/{path.name}" in skippable:
+            problems.append(f"{path.relative_to(ROOT)} has a known fault, so it must not be long")
+    return problems
+
+
+def may_be_skipped(test: dict[str, Any]) -> bool:
+    return bool({"starling:long", "starling:prerelease"} & set(test["suite"]))
 
 
 def gaps_in_required(tests: list[dict[str, Any]]) -> list[str]:
     """Returns a problem for each required test that CI may skip, and each option of kvsim that none of them has."""
     required = [test for test in tests if "starling:required" in test["suite"]]
     problems = [f"'{test['name']}' is required, so it must not be long or left for a release" for test in required
-                if {"starling:long", "starling:prerelease"} & set(test["suite"])]
+                if may_be_skipped(test)]
     options = set(re.findall(r'" (--[a-z-]+)', (ROOT / "tools/kvsim/plan.cpp").read_text())) - REPLAY_OPTIONS
     used = {word for test in required if "--seeds" in test["cmd"] for word in test["cmd"]}
     return problems + [f"no required test runs a range of seeds with {option}" for option in sorted(options - used)]
@@ -58,7 +68,7 @@ def main(build: Path) -> int:
     used = {suite.partition(":")[2] for test in tests for suite in test["suite"]} - NOT_SELECTABLE
     problems = [f"no test is in the suite '{name}': add it to that module's tests" for name in sorted(accepted - used)]
     problems += [f"tools/test does not know the suite '{name}'" for name in sorted(used - accepted)]
-    problems += idle_files() + unnamed_faults() + gaps_in_required(tests)
+    problems += idle_files() + unnamed_faults(tests) + gaps_in_required(tests)
     print(*problems, f"suites: {len(used)} looked at, {len(problems)} wrong", sep="\n")
     return 1 if problems else 0
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Runs a release's own system tests, from git, against today's programs and libraries.
 
-    own_tests.py --changed       the cases that have been edited or deleted since, where a break is most likely to hide
+    own_tests.py --changed       the cases that have been edited or deleted since, or whose helpers in the file have
     own_tests.py --part 2/8      every eighth file, from the second on
     own_tests.py FILE...         these files, such as backup_test.py
 
@@ -32,6 +32,10 @@ CPP_PROGRAMS = {
     "FAULT_DRIVER": "tests/system/fault_driver.cpp", "STEADY_WRITER": "tests/system/steady_writer.cpp",
     "CALL_COSTS": "tests/system/call_costs.cpp",
 }
+BUILT_PROGRAMS = {name.upper(): str(BUILD / "tools" / name)
+                  for name in ("kvnode", "kvcli", "kvbench", "kvcheck", "kvchaos")}
+BUILT_PROGRAMS |= {"PLANTED_KVNODE": str(BUILD / "tests/kvnode-planted"), "COMPARE": str(ROOT / "tools/compare")}
+FAILED_CASE = r"(?m)^(?:FAIL|ERROR): \w+ \(\w+\.([\w.]+)\)"
 ARGUMENTS = {"crossings_test.py": ["--without", "upgrade"]}  # of files that are no unittest modules
 
 
@@ -48,47 +52,74 @@ def make_tree(tree: Path) -> None:
             link.symlink_to(path)
 
 
-def compile_examples(tree: Path) -> dict[str, str]:
-    """Returns the variables that name the programs."""
-    library = BUILD / "src/client"
-    for variable, source in CPP_PROGRAMS.items():
+def compile_examples(tree: Path, files: list[Path]) -> dict[str, str]:
+    """Compiles the programs that these tests mention. Returns the variables that name them."""
+    library, text = BUILD / "src/client", "".join(file.read_text() for file in files).upper()
+    needed = {variable: source for variable, source in CPP_PROGRAMS.items() if variable in text}
+    for variable, source in needed.items():
         subprocess.run([os.environ.get("CXX", "g++"), "-std=c++23", "-pthread", f"-I{ROOT}/include", tree / source,
                         "-o", tree / variable, f"-L{library}", f"-Wl,-rpath,{library}", "-lstarling"], check=True)
-    return {variable: str(tree / variable) for variable in CPP_PROGRAMS}
+    return {variable: str(tree / variable) for variable in needed}
 
 
-def cases_in(file: Path) -> dict[str, str]:
-    """Returns the code of each case, by CLASS.CASE. Comments and line breaks do not count."""
-    module = ast.parse(file.read_text() if file.exists() else "")
-    return {f"{group.name}.{case.name}": ast.dump(case) for group in module.body if isinstance(group, ast.ClassDef)
-            for case in group.body if isinstance(case, ast.FunctionDef) and case.name.startswith("test_")}
+def code_of(file: Path) -> tuple[dict[str, str], set[str]]:
+    """Returns the code of each case by CLASS.CASE, and all other statements but the imports. Comments do not count."""
+    cases, others = {}, set()
+    for statement in ast.parse(file.read_text() if file.exists() else "").body:
+        if isinstance(statement, ast.ClassDef):
+            others.add(" ".join([statement.name, *map(ast.dump, statement.decorator_list + statement.bases)]))
+            for member in statement.body:
+                if isinstance(member, ast.FunctionDef) and member.name.startswith("test_"):
+                    cases[f"{statement.name}.{member.name}"] = ast.dump(member)
+                elif not is_docstring(member):
+                    others.add(f"{statement.name} {ast.dump(member)}")
+        elif not isinstance(statement, (ast.Import, ast.ImportFrom)) and not is_docstring(statement):
+            others.add(ast.dump(statement))
+    return cases, others
 
 
-def is_left_out(file: Path, case: str = "") -> bool:
-    return file.name in LISTED["not_run"] or f"{file.name} {case.partition('.')[0]}" in LISTED["not_run"]
+def is_docstring(statement: ast.stmt) -> bool:
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def changed_cases(file: Path) -> list[str]:
-    today = cases_in(ROOT / "tests/system" / file.name)
-    return [case for case, code in cases_in(file).items() if today.get(case) != code and not is_left_out(file, case)]
+    """Returns the names of the methods that differ today, or of all if the rest of their file does."""
+    (cases, others), (cases_today, others_today) = code_of(file), code_of(ROOT / "tests/system" / file.name)
+    return sorted({case.split(".")[1] for case, code in cases.items() if applies(file, case)
+                   and (cases_today.get(case) != code or not others <= others_today)})
 
 
-def run_file(file: Path, cases: list[str], environment: dict[str, str]) -> list[str]:
-    """Runs these cases, or else all that apply. Returns a message for each outcome that is not as listed."""
-    if not cases and any(is_left_out(file, case) for case in cases_in(file)):
-        cases = [case for case in cases_in(file) if not is_left_out(file, case)]
-    print(f"--- {file.name}", *cases, flush=True)
-    done = subprocess.run([sys.executable, file, *ARGUMENTS.get(file.name, cases)], cwd=BUILD, env=environment,
+def applies(file: Path, case: str) -> bool:
+    return f"{file.name} {case.split('.')[0]}" not in LISTED["not_run"]
+
+
+def check_list(tree: Path) -> list[str]:
+    entries = {**LISTED["differences"], **LISTED["not_run"]}
+    return [f"differences.toml must name a file of the release, and give a reason, for '{name}'"
+            for name, reason in entries.items() if not reason or not (tree / "tests/system" / name.split()[0]).exists()]
+
+
+def run_file(file: Path, methods: list[str], environment: dict[str, str]) -> list[str]:
+    """Runs the cases with these names, or else all that apply. Returns a message for each unexpected outcome."""
+    cases = code_of(file)[0]
+    classes = {case.split(".")[0] for case in cases if applies(file, case)}
+    arguments = [] if all(applies(file, case) for case in cases) else sorted(classes)
+    arguments += [word for method in methods for word in ("-k", f"*.{method}")]  # also finds those of mixins
+    done = subprocess.run([sys.executable, file, *ARGUMENTS.get(file.name, arguments)], cwd=BUILD, env=environment,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
-    print(done.stdout, flush=True)
-    failed = {f"{file.name} {case}" for case in re.findall(r"(?m)^(?:FAIL|ERROR): \w+ \(\w+\.([\w.]+)\)", done.stdout)}
-    if done.returncode not in (0, programs.SKIPPED) and not failed:
-        return [f"{file.name} exits with {done.returncode}"]
+    if done.returncode == programs.SKIPPED:
+        print(f"{file.name} ... skipped {done.stdout.strip().removeprefix('skipped: ')!r}", flush=True)
+        return []
+    failed = {f"{file.name} {case}" for case in re.findall(FAILED_CASE, done.stdout)}
     allowed = {name for name in LISTED["differences"]
-               if name.split()[0] == file.name and (not cases or name.split()[1] in cases)}
-    return ([f"{name} fails: keep the released behaviour, or say in differences.toml why no program breaks"
-             for name in sorted(failed - allowed)] +
-            [f"{name} passes: remove it from differences.toml" for name in sorted(allowed - failed)])
+               if name.split()[0] == file.name and (not methods or name.split(".")[-1] in methods)}
+    problems = [f"{name} fails: keep the released behaviour, or say in differences.toml why no program breaks"
+                for name in sorted(failed - allowed)]
+    problems += [f"{name} passes: remove it from differences.toml" for name in sorted(allowed - failed)]
+    if done.returncode != 0 and not failed or "\nRan 0 tests" in done.stdout:
+        problems = [f"{file.name} ran no case to its end, and exits with {done.returncode}"]
+    print(f"{done.stdout}\n{file.name} ... FAIL" if problems else f"{file.name} ... ok", flush=True)
+    return problems
 
 
 def part_of(text: str) -> slice:
@@ -108,7 +139,8 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="starling-own-tests.") as folder:
         tree = Path(folder)
         make_tree(tree)
-        files = [file for file in sorted((tree / "tests/system").glob("*_test.py")) if not is_left_out(file)]
+        files = [file for file in sorted((tree / "tests/system").glob("*_test.py"))
+                 if file.name not in LISTED["not_run"]]
         if unknown := set(options.files) - {file.name for file in files}:
             parser.error(f"{RELEASE} has no system test {', '.join(sorted(unknown))} that applies")
         if options.changed:
@@ -116,9 +148,10 @@ def main() -> int:
         else:
             runs = {file: [] for file in (files[options.part] if options.part else files)
                     if options.part or file.name in options.files}
-        environment = {**os.environ, "BUILD": str(BUILD), **(compile_examples(tree) if runs else {})}
+        environment = {**BUILT_PROGRAMS, **os.environ, "BUILD": str(BUILD), **compile_examples(tree, list(runs))}
         environment.pop("RELEASE", None)  # the release's tests know only earlier ones
-        problems = [problem for file, cases in runs.items() for problem in run_file(file, cases, environment)]
+        problems = check_list(tree)
+        problems += [problem for file, cases in runs.items() for problem in run_file(file, cases, environment)]
     print(*problems, f"{len(runs)} files of {RELEASE} ran, with {len(problems)} unexpected outcomes", sep="\n")
     return 1 if problems else 0
 

@@ -99,7 +99,7 @@ def check_history() -> None:
     """Raises Missing unless git has the release."""
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", f"{RELEASE}^{{commit}}"], capture_output=True,
                       check=False).returncode != 0:
-        raise Missing(f"the git history has no commit {RELEASE}: run 'git fetch --unshallow', or set STARLING_RELEASED")
+        raise Missing(f"the git history has no commit {RELEASE}: run 'git fetch --unshallow'")
 
 
 def build(folder: Path) -> None:

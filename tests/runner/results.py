@@ -14,6 +14,8 @@ from processes import HUGE_PAGES, session
 SKIP_CODE = 77
 # The reasons for which a long test is skipped.
 NOT_STARTED, STOPPED = "the time limit has passed", "the time limit has stopped it"
+# As unittest, doctest and the crossings print it.
+FAILED_CASE = re.compile(r"(?m)(?:^|\.\.\. )(?:FAIL|FAILED|ERROR)$|^(?:FAIL|ERROR): |:\d+: (?:FATAL )?ERROR: ")
 
 
 @dataclass(frozen=True)
@@ -56,6 +58,13 @@ def judge(test: Test, code: int | None, output: str, seconds: float) -> Result:
         return Result(test.name, f"it is required, but was skipped: {skips[0]}", seconds, [])
     faults = list(dict.fromkeys(re.findall(r"(?m)^known fault: (.*)", output)))
     return Result(test.name, "known fault" if faults and verdict == "ok" else verdict, seconds, skips, faults)
+
+
+def judge_stopped(test: Test, output: str, seconds: float) -> Result:
+    """Judges a test that the time limit stops. A case that has failed by then fails it."""
+    if FAILED_CASE.search(output):
+        return Result(test.name, "a case had failed when the time limit stopped it", seconds, [])
+    return Result(test.name, "skipped", seconds, [STOPPED])
 
 
 async def run_test(build: Path, test: Test) -> Result:

@@ -21,7 +21,7 @@ from pathlib import Path
 from builder import Builder
 from console import Console
 from plan import Test, in_turns, read_tests, select
-from results import NOT_STARTED, STOPPED, Result, log_of, run_test
+from results import NOT_STARTED, Result, judge_stopped, log_of, run_test
 from summary import duration, save_report, summarise
 
 # More than there are processors, because tests of real nodes wait for half of their time.
@@ -76,10 +76,13 @@ class Scheduler:
         seconds_left = self.deadline - time.monotonic()
         if seconds_left <= 0:
             return Result(test.name, "skipped", 0, [NOT_STARTED])
-        try:
-            return await asyncio.wait_for(run_test(self.build, test), seconds_left)
-        except asyncio.TimeoutError:
-            return Result(test.name, "skipped", seconds_left, [STOPPED])
+        async with asyncio.TaskGroup() as tasks:
+            running = tasks.create_task(run_test(self.build, test))
+            await asyncio.wait([running], timeout=None if seconds_left == math.inf else seconds_left)
+            if running.done():
+                return running.result()
+            running.cancel()  # takes effect after the log is read, which the interruption would add errors to
+            return judge_stopped(test, log_of(self.build, test).read_text(errors="replace"), seconds_left)
 
     async def run_and_report(self, test: Test) -> None:
         result = await (self.run_until_deadline(test) if test.is_long else run_test(self.build, test))

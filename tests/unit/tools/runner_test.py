@@ -156,6 +156,14 @@ class Runner(unittest.TestCase):
         self.assertIn("1 passed, 0 failed, 1 skipped", output)
         self.assertFalse(pathlib.Path("/proc", (self.build / "pid").read_text().strip(), "cwd").exists())
 
+    def test_a_case_that_has_failed_counts_although_the_time_limit_stops_its_test(self):
+        self.configure(test("long", "echo test_a ... FAIL; exec sleep 600", suite="'long'"),
+                       test("interrupted", "trap \"echo ERROR\" INT; sleep 600", suite="'long'"))
+        with unittest.mock.patch.dict("os.environ", TIME_LIMIT="5"):
+            output = self.run_suites("quick", code=1)
+        self.assertIn("failed: long: a case had failed when the time limit stopped it", output)
+        self.assertIn("skipped: interrupted: the time limit has stopped it", output)
+
     def test_an_interruption_stops_the_tests_and_the_build(self):
         waits = "echo $$ >{0}.new; mv {0}.new {0}.pid; exec sleep 600"
         for stop in signal.SIGINT, signal.SIGTERM:
