@@ -60,7 +60,7 @@ void Endpoint::greet() {
 }
 
 void Endpoint::ask_for_cluster(Instant now) {
-  if (!usable_ || !cluster_id_.empty() || now < next_cluster_question_) return;
+  if (now < next_cluster_question_) return;
   next_cluster_question_ = now + 200ms;
   greet();
 }
@@ -120,14 +120,17 @@ void Endpoint::on_hello_answer(const Connection::Answer& answer) {
     const bool refused = error.code == api::ErrorCode::unauthenticated;
     return refused && usable_ ? log_in_again(error.message) : break_off(connection_, error.message, error.code);
   }
+  constexpr std::string_view not_stated = "?";
   struct {
     std::string& node;
-    std::string& cluster_id;
+    std::string cluster_id;
     std::vector<std::string> features;
-  } greeting{node_id_, cluster_id_};
+  } greeting{node_id_, std::string(not_stated)};
   Field hello({}, answer.content);
   hello.read_fields(results::Hello(), greeting);
   if (!hello.value.ok()) return give_up("the node answers the greeting with something else");
+  is_in_no_cluster_ = greeting.cluster_id.empty();
+  cluster_id_ = greeting.cluster_id == not_stated ? "" : greeting.cluster_id;
   features_ = 0;
   for (const std::string& feature : greeting.features) features_ |= feature_named(feature);
   next_clock_ = (features_ & feature_named("clock")) != 0 ? std::optional(began_) : std::nullopt;

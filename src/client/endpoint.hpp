@@ -55,6 +55,8 @@ class Endpoint final : private Connection::Listener {
   const std::string& node_id() const { return node_id_; }
   /// The id of its cluster, likewise; empty too where it was in none.
   const std::string& cluster_id() const { return cluster_id_; }
+  /// Returns whether the node is connected, and has said that it is in no cluster.
+  bool is_in_no_cluster() const { return usable_ && is_in_no_cluster_; }
   Features features() const { return features_; }
   /// When a request or an answer last got on, as far as has been looked. A large one does so for long.
   Instant last_progress() const { return last_progress_; }
@@ -72,7 +74,7 @@ class Endpoint final : private Connection::Listener {
   /// Connects if it is time to; asks a node that owes answers and is silent if it is there, and gives it up in the end.
   void tick(Instant now);
   void send(std::uint32_t msgid, const Request& request);
-  /// Has a node that was in no cluster tell its cluster again, unless it was asked a moment ago.
+  /// Has a usable node tell its cluster again, unless it was asked a moment ago.
   void ask_for_cluster(Instant now);
   void give_up(const std::string& why) { on_broken(connection_, why); }
   /// Gives up a connection whose login the node no longer accepts. The next one may have a newer login, so this is not
@@ -114,6 +116,7 @@ class Endpoint final : private Connection::Listener {
   std::string why_;
   Instant failed_at_;
   std::string node_id_, cluster_id_;
+  bool is_in_no_cluster_{};
   Features features_{};
   std::optional<Instant> next_clock_;  ///< when a request needs a new reading; unset if the node takes none
   std::uint32_t failures_{};

@@ -178,7 +178,7 @@ bool Router::is_of_cluster(const Endpoint& endpoint) const {
 }
 
 bool Router::is_outsider(const Endpoint& endpoint) const {
-  return endpoint.cluster_id().empty() && endpoint.usable() && !cluster_.empty() && view_.known();
+  return endpoint.is_in_no_cluster() && !cluster_.empty() && view_.known();
 }
 
 void Router::find_cluster() {

@@ -1,5 +1,6 @@
 """Long commands finish although the only node that they were given leaves the cluster."""
 
+import itertools
 import json
 import os
 import signal
@@ -10,6 +11,7 @@ from lab.cluster import are_settled
 from lab.programs import program
 
 KEYS = 2000
+NUMBERS = itertools.count()
 
 
 class NodeLeaves(harness.SystemTest):
@@ -21,7 +23,7 @@ class NodeLeaves(harness.SystemTest):
 
     def begin(self, *words, wrapper=(), first_line=None, **options):
         """Starts kvcli at the node that will leave, and returns once it knows the ring."""
-        log = self.root / f"{words[0]}.log"
+        log = self.root / f"kvcli{next(NUMBERS)}.log"
         command = [*wrapper, program("kvcli"), "--verbose", "-n", self.given.settings["listen.client"], *words]
         with log.open("w") as errors:
             process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True, **options)
@@ -75,7 +77,8 @@ class NodeLeaves(harness.SystemTest):
     def test_commands_of_a_shell_that_began_before(self):
         shell = self.begin("shell", stdin=subprocess.PIPE, first_line="status")
         self.leave()
-        self.assertIn(str(KEYS), self.finish(shell, f"backup {self.root}/backup\nrestore {self.root}/backup\ncount ''\n"))
+        lines = f"backup {self.root}/backup\nrestore {self.root}/backup\ncount ''\n"
+        self.assertIn(str(KEYS), self.finish(shell, lines))
         self.assertNotIn("kvcli:", shell.log.read_text())
 
     def test_no_command_moves_to_a_new_cluster_at_the_same_addresses(self):
@@ -113,6 +116,16 @@ class NodeLeaves(harness.SystemTest):
         self.others[0].call("cluster.leave", self.given.name, {"timeout_ms": 60_000})
         self.finish(self.begin("cluster", "join", new.peer, "--wait"))
         self.assertTrue(are_settled([*self.others, new]))
+
+    def test_a_repair(self):
+        self.others[0].process.send_signal(signal.SIGSTOP)  # holds the command at its first request to that member
+        repair = self.begin("--timeout", "120s", "repair", "now")
+        self.wait_until(lambda: "cluster.members: done" in repair.log.read_text())
+        repair.send_signal(signal.SIGSTOP)
+        self.others[0].process.send_signal(signal.SIGCONT)
+        self.leave()
+        repair.send_signal(signal.SIGCONT)
+        self.assertIn("Verified", self.finish(repair))
 
     def test_readers_and_a_lock(self):
         feed = self.begin("-b", "later", "feed", "read")
