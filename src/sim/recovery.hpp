@@ -27,8 +27,9 @@ class Recovery {
 
   /// Ends the ring changes, and waits until the nodes have found each other. Returns whether they have.
   bool reunite();
-  /// Follows the advice of the status, once, if a node has reported two rings. Returns whether it did. Until then no ring
-  /// admits the rolled-back node, without which no atomic key is erased, and replicas may exchange no keys.
+  /// Follows the advice of the status, once, if a node has reported two rings. Returns whether it did.
+  /// Until then no ring admits the rolled-back node, without which no atomic key is erased, and replicas may exchange
+  /// no keys.
   bool resolve_two_rings();
   /// Reunites them if need be. What every replica holds in the end; nothing if it did not come so far.
   /// Calls `before_writes` once the replicas agree, because its own writes would hide a stale copy.

@@ -51,7 +51,7 @@ class Trial {
       if (fault.begins < world().now() + lasting())
         chosen.emplace(number, std::move(fault));
       else if (config_.faults)
-        refuse_scenario(fmt::format("fault {} begins after the faults' end at {} ms: move it, or leave it out with --only",
+        refuse_scenario(fmt::format("fault {} begins after the faults' end at {} ms: move it, or omit it with --only",
                                     number, lasting() / 1ms));
     }
     if (config_.faults && config_.only && !config_.only->empty() && *config_.only->rbegin() >= drawn.size())

@@ -62,7 +62,8 @@ void add_scenarios(CLI::App& app, Plan& plan) {
   app.add_option("--save", plan.save, "Minimize the (first) failure, and write it as a scenario of many schedules")
       ->check(CLI::NonexistentPath)
       ->check([](const std::string& file) {
-        const bool has_folder = !file.empty() && std::filesystem::is_directory(std::filesystem::absolute(file).parent_path());
+        namespace fs = std::filesystem;
+        const bool has_folder = !file.empty() && fs::is_directory(fs::absolute(file).parent_path());
         return has_folder ? "" : "name a new file in a folder that exists";
       })
       ->excludes("--jobs", "--json", "--log")
