@@ -67,22 +67,9 @@ void add_answer(Step& step, const AtomicOp& op, const Values& values, const Cloc
   transition.expires = op.answer.expires;
 }
 
-/// A retry that is not applied does not cancel an attempt in doubt, which may be stalled somewhere.
-bool may_still_apply(const AtomicOp& op) {
-  return op.kind != Kind::get && !op.answer.applied && op.answer.value != op.value &&
-         std::ranges::count(op.attempts, Outcome::in_doubt, &Attempt::outcome) > 0;
-}
-
-/// A listing writes nothing down. So it may show a write in doubt that never applies, and omit a value that a node with
-/// a slower clock shows later.
+/// A listing does not write an expiry down. So it may omit a value that a node with a slower clock shows later.
 bool is_excused(const AtomicOp& item, const AtomicOp& write, const Clocks& clocks, Exemptions allowed) {
   if (write.kind == Kind::get || write.began() > item.ended()) return false;
-  const bool shows_write = item.answer.found == true
-                               ? write.kind == Kind::add || write.value == item.answer.value.value_or(write.value)
-                               : write.kind == Kind::remove || write.ttl;
-  if (allowed.has(Exemption::write_in_doubt) && shows_write &&
-      (write.outcome() == Outcome::in_doubt || may_still_apply(write)))
-    return true;
   if (!allowed.has(Exemption::clock_uncertainty) || item.answer.found == true || !write.ttl) return false;
   const Lifetime lifetime = lifetime_of(write, write.began(), clocks, allowed);
   return lifetime.earliest <= item.ended() &&
@@ -143,11 +130,8 @@ std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> i
     const auto excuses = [&](OpId write) { return is_excused(op, history[write], tolerance.clocks, allowed); };
     if (op.listed && std::ranges::any_of(ids, excuses)) continue;
     steps.push_back(step_in_doubt(id, op, values));
-    if (!answered) continue;
-    add_answer(steps.back(), op, values, tolerance.clocks, allowed);
-    if (!may_still_apply(op)) continue;
-    steps.push_back(step_in_doubt(id, op, values));
-    steps.back().began = op.attempts.back().began;
+    // An answer ends its write: no earlier attempt applies afterwards, even if the answer is "not applied".
+    if (answered) add_answer(steps.back(), op, values, tolerance.clocks, allowed);
   }
   drop_idle_lags(steps);
   std::ranges::stable_sort(steps, {}, &Step::began);

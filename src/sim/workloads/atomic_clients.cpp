@@ -158,6 +158,14 @@ void AtomicClients::attempt(OpId id, HostIndex host, Duration hang_up, std::func
   world_.agenda().after(listens ? hang_up : 100us, [finish] { finish(std::nullopt); });
 }
 
+void AtomicClients::hang_up(OpId id) {
+  Attempt& attempt = history_[id].attempts.back();
+  if (attempt.outcome != Outcome::pending) return;
+  attempt.ended = world_.now();
+  attempt.outcome = Outcome::in_doubt;
+  attempt.words = "no answer";
+}
+
 void AtomicClients::list(std::size_t client, HostIndex host, bool keys_only) {
   const auto add_item = [](AtomicListing& listing, BytesView name, AtomicAnswer item) {
     const auto key = History::key_of(name);

@@ -45,6 +45,8 @@ class AtomicClients {
   /// Sends the operation, always under the same request id, and calls `then` when the attempt is over.
   /// A request may still apply after its client has hung up.
   void attempt(OpId id, HostIndex host, Duration hang_up, std::function<void()> then = {});
+  /// Stops waiting for the last attempt, if it is under way. Its `then` is not called.
+  void hang_up(OpId id);
   /// Lists all atomic keys in small pages. Records the listing if it succeeds.
   void list(std::size_t client, HostIndex host, bool keys_only);
   /// Applies the next page of a watch of the items to a copy, and calls `then` whatever the outcome.

@@ -177,6 +177,11 @@ void Clients::again(OpId write, HostIndex host) {
   attempt(write, host);
 }
 
+void Clients::hang_up(OpId id) {
+  const Op& op = history_.ops[id];
+  on_outcome(id, op.attempts.size() - 1, op.is_write() ? Outcome::in_doubt : Outcome::refused, "there was no answer");
+}
+
 OpId Clients::note(Op op) {
   op.began = world_.now();
   op.site = world_.config().site;
@@ -191,7 +196,8 @@ OpId Clients::write(Op op, HostIndex host, const Known& over) {
   gateway::Options options{.w = level(op.strength), .timeout = habits(op.client).patience, .sloppy = op.sloppy};
   if (!over.context.empty()) request.context = over.context;
   if (habits(op.client).attempts > 1) {
-    const bool own_id = !op.replaces_all() && op.kind != Op::Kind::touch && random_.chance(1, 4);
+    const bool own_id =
+        !op.replaces_all() && op.kind != Op::Kind::touch && !habits(op.client).uses_library && random_.chance(1, 4);
     options.request_id = own_id ? random_.nonzero() : library_request_id(random_.next());
     if (own_id && !request.context) op.unrecognised = Exemption::own_request_id;
   }

@@ -53,6 +53,8 @@ class Clients {
   HostIndex draw_host(std::size_t client);
   /// The same write once more. Its client must be one that tries again, so that it has a request id.
   void again(OpId write, HostIndex host);
+  /// Stops waiting for the last attempt, if it is under way.
+  void hang_up(OpId id);
 
   /// A node has answered, or its client has stopped waiting.
   std::function<void(OpId)> on_attempt_over;

@@ -45,6 +45,7 @@ struct Habits {
   Duration holds{};                  ///< for so long it keeps to the context that it has for a key
   std::uint32_t attempts = 1;        ///< of a write
   std::optional<Duration> patience;  ///< the time-out that it asks for
+  bool uses_library{};               ///< it never chooses its own request ids
 };
 
 std::vector<Habits> draw_habits(const Workload& workload, std::size_t hosts, Random& random);

@@ -71,7 +71,10 @@ void Network::damage(Bytes& bytes) {
     bytes[random_.below(bytes.size())] ^= static_cast<char>(1U << random_.below(8));
 }
 
-void Network::send(HostIndex from, NodeId to, const wire::Message& message) { count(links_of(from).send(to, message)); }
+void Network::send(HostIndex from, NodeId to, const wire::Message& message) {
+  if (on_send) on_send(from, to, message);
+  count(links_of(from).send(to, message));
+}
 
 void Network::send(HostIndex from, Address to, const wire::Message& message) {
   count(links_of(from).send(to, message));

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -50,8 +51,12 @@ class Network final : private Machines {
 
   /// Every connection of this host breaks, and what is under way on it is lost.
   void break_connections(HostIndex host);
+  void break_connection(HostIndex a, HostIndex b) { tcp_.reset(a, b); }
   /// Those that there are now carry nothing more this way, for ever, and neither end is told. New ones do.
   void forget_connections(HostIndex from, HostIndex to) { tcp_.forget(from, to); }
+
+  /// Sees each message to a member before it is sent.
+  std::function<void(HostIndex from, NodeId to, const wire::Message&)> on_send;
 
   Links& links() { return links_; }
   Weather& weather() { return weather_; }

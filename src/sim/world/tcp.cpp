@@ -241,10 +241,12 @@ void Tcp::on_end(HostIndex host, bool has_sent) {
     }
 }
 
-void Tcp::reset(HostIndex host) {
+void Tcp::reset(HostIndex host, std::optional<HostIndex> peer) {
   std::vector<ConnectionId> theirs;
   for (const auto& [id, connection] : connections_)
-    if (connection.accepted && (connection.hosts[0] == host || connection.hosts[1] == host)) theirs.push_back(id);
+    if (connection.accepted && std::ranges::count(connection.hosts, host) > 0 &&
+        std::ranges::count(connection.hosts, peer.value_or(host)) > 0)
+      theirs.push_back(id);
   for (const ConnectionId id : theirs)
     for (const int side : {0, 1}) lose(id, side, "connection reset by peer");
 }

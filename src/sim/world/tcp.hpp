@@ -38,8 +38,8 @@ class Tcp {
   std::unique_ptr<links::Socket> dial(HostIndex from, const Address& to);
   /// Prepares for a process's exit. Its last output is lost unless `has_sent`.
   void on_end(HostIndex host, bool has_sent);
-  /// Resets all of a host's connections, dropping bytes in flight.
-  void reset(HostIndex host);
+  /// Resets a host's connections, or only those with `peer`, dropping bytes in flight.
+  void reset(HostIndex host, std::optional<HostIndex> peer = {});
   /// Silently blocks this direction of all existing connections, like a firewall that lost its state.
   void forget(HostIndex from, HostIndex to);
 

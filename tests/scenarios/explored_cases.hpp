@@ -1,0 +1,67 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "sim/explore/small_cluster.hpp"
+
+namespace starling::sim {
+
+/// Returns the cases that the explorer searches, by name.
+inline const std::map<std::string, Case>& explored_cases() {
+  using enum AtomicOp::Kind;
+  using C = SmallCluster;
+  constexpr auto one = Op::Strength::one;
+  const auto claim = [](const char* name) { return AtomicOp{.kind = put, .value = name, .if_version = 0}; };
+  const auto contested_listing = [=](C& c) {
+    c.set_attempts(1);
+    c.atomic(0, claim("ann")).wait();
+    c.atomic(1, claim("ben")).wait();
+    c.undisturbed([&] { c.repair().list(0).list(1).list(2).wait(); });
+  };
+  static const std::map<std::string, Case> cases{
+      {"two overwrites", case_of([](C& c) { c.overwrite(0).overwrite(2).wait(); })},
+      {"two overwrites b", case_of([](C& c) { c.overwrite(0).overwrite(1).wait(); })},
+      {"two overwrites c", case_of([](C& c) { c.overwrite(1).overwrite(2).wait(); })},
+      {"an overwrite and a delete at once", case_of([](C& c) { c.overwrite(0).remove_all(2).wait(); })},
+      {"a deleted overwrite", case_of([](C& c) {
+         c.overwrite(0).wait();
+         c.get(0, one).then().remove(1).wait();
+       })},
+      {"an edited overwrite", case_of([](C& c) {
+         c.overwrite(0).wait();
+         c.get(0, one).then().put(1).wait();
+       })},
+      {"a deleted put", case_of([](C& c) {
+         c.put(0).wait();
+         c.get(0, one).then().remove(1).wait();
+       })},
+      {"a put after a delete", case_of([](C& c) {
+         c.remove_all(0).wait();
+         c.put(1).wait();
+       })},
+      {"two touches", case_of(
+                          [](C& c) {
+                            c.undisturbed([&] { c.put(0, 9s).wait(); });
+                            c.touch(0, 1h).touch(2, 1h).wait();
+                          },
+                          10s)},
+      {"an atomic put after a delete", case_of([](C& c) {
+         c.atomic(1, {.kind = remove}).wait();
+         c.atomic(1, {.kind = put, .value = "milk"}).wait();
+       })},
+      {"a claim and a release", case_of([=](C& c) {
+         c.undisturbed([&] { c.atomic(0, claim("ann")).wait(); });
+         c.atomic(1, claim("ben")).wait();
+         c.atomic(1, {.kind = remove}).wait();
+       })},
+      {"a scan of two claims", case_of(contested_listing)},
+      {"a query of two claims", case_of([=](C& c) {
+         c.undisturbed([&] { c.use_items(); });
+         contested_listing(c);
+       })},
+  };
+  return cases;
+}
+
+}  // namespace starling::sim
