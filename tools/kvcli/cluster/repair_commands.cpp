@@ -21,6 +21,8 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds ask_again{200};
 constexpr milliseconds repair_patience{60'000};  ///< without any progress
+/// A node repairs the partitions that it had when it was asked. After a change of the ring it must be asked again.
+constexpr milliseconds repeat_order{3'000};
 
 std::string ago(const RepairStatus::Age& age) { return age ? in_words(*age) + " ago" : "not yet"; }
 
@@ -111,6 +113,7 @@ class Everybody {
   api::Result<std::uint32_t> begin(std::optional<std::uint32_t> partition) {
     std::uint32_t most = 0;
     for (auto& [member, client] : clients_) {
+      if (missing_.contains(member.id)) continue;
       api::Result<std::uint32_t> begun = client.repair_now(partition);
       if (!begun && !is_silence(begun.error())) return begun;
       if (!begun) leave_out(member);
@@ -236,11 +239,19 @@ ExitCode repair_now(Session& session, api::Client& client, const std::optional<s
   Everybody everybody;
   if (auto opened = everybody.open(session, client); !opened) return report(opened.error());
   const Clock::time_point begun = Clock::now();
-  if (auto begin = everybody.begin(partition); !begin) return report(begin.error());
   Progress progress("copies verified");
   Everybody::Count last;
-  Clock::time_point moved = Clock::now();
+  Clock::time_point moved = begun;
+  std::optional<Clock::time_point> ordered;
   for (;;) {
+    if (!ordered || Clock::now() - std::max(moved, *ordered) > repeat_order) {
+      if (auto begin = everybody.begin(partition); !begin) {
+        progress.clear();
+        return report(begin.error());
+      }
+      if (!ordered) moved = Clock::now();
+      ordered = Clock::now();
+    }
     auto count = everybody.count(partition, begun);
     if (!count) {
       progress.clear();
