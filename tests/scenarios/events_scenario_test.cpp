@@ -50,6 +50,14 @@ TEST_CASE("events: they outlive a rolling restart in which nobody asks for them"
   CHECK(scene.count("started") <= 6);
 }
 
+TEST_CASE("events: a change in a cluster's first second is recorded") {
+  Scene scene(1, 1, {}, EngineKind::memory);
+  scene.world.ask(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::set_bucket,
+                                          .bucket = {.bucket = "early", .replace = true}}});
+  const auto events = std::get<port::StatusReply>(scene.world.ask(0, port::StatusRequest{}).value()).events;
+  CHECK(std::ranges::count(events, "the defaults of bucket 'early' were set", &wire::ClusterEvent::text) == 1);
+}
+
 TEST_CASE("events: a node that is cut off reports its isolation, and not the death of the others") {
   EventScene scene;
   auto& links = scene.world.network().links();

@@ -170,8 +170,8 @@ void EventWatch::watch_majority(const port::View& view) {
 }
 
 void EventWatch::on_ring(const ring::Ring& before, const port::View& view) {
-  if (time_ms_ == 0) return;
   read_clock(view);
+  if (time_ms_ == 0) return;
   const ring::Ring& ring = view.ring;
   // The members that have seen each of the rings in between know better when the changes happened.
   const bool has_skipped = ring.epoch().value != before.epoch().value + 1;

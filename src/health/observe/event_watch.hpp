@@ -18,7 +18,7 @@ class EventWatch {
   EventWatch(const Roster& roster, EventLog& log, const WallTime& wall, Instant started)
       : roster_(roster), log_(log), wall_(wall), started_(started) {}
 
-  /// Records what has changed since the last call. Call it at least once a second. The first call begins the log.
+  /// Records what has changed since the last call. Call it at least once a second.
   void poll(const wire::Usage& usage, bool is_recovering, const port::View& view);
   /// Records how the ring that was just adopted differs from the one before.
   void on_ring(const ring::Ring& before, const port::View& view);
@@ -42,7 +42,7 @@ class EventWatch {
   EventLog& log_;
   const WallTime& wall_;
   Instant started_;
-  std::uint64_t time_ms_{};  ///< of the next event; 0 before the first poll
+  std::uint64_t time_ms_{};  ///< of the next event; 0 while no clock has been read
   std::map<NodeId, Sighting> members_;
   bool is_in_minority_{};
   bool is_disk_full_{};
