@@ -173,9 +173,17 @@ enum class Bug : std::uint8_t {
   forgotten_write_repeated,
   late_deadline_counts,
   late_overwrite_takes_unread,
+  replaced_write_not_named,
+  replaced_overwrite_dropped,
+  replaced_attempt_shown,
+  unapplied_retry_not_recorded,
+  unchosen_row_listed,
+  uncertain_replica_votes,
+  distant_ring_adopted,
   repeat_taken_for_first,
   first_seen_renewed,
   repeat_reads_again,
+  overtaken_attempt_runs,
 
   // collections
   query_past_short_page,
@@ -204,6 +212,7 @@ enum class Bug : std::uint8_t {
   replies_not_limited,
   small_reads_not_limited,
   round_sent_twice,
+  large_round_restarted,
 
   // linked sites
   tombstones_not_sent,

@@ -16,7 +16,7 @@
 namespace starling::ring {
 
 /// The last upgrade that a cluster has finished. Each includes those before it. The values are stored in rings.
-enum class Upgrade : std::uint8_t { none = 0, to_0_4 = 1, to_0_5 = 2, to_0_6 = 3 };
+enum class Upgrade : std::uint8_t { none = 0, to_0_4 = 1, to_0_5 = 2, to_0_6 = 3, to_0_7 = 4 };
 
 struct Release {
   std::string_view name;
@@ -32,6 +32,7 @@ inline constexpr Release releases[]{
     {.name = "0.4.0", .protocol = 4, .upgrade = Upgrade::to_0_4, .ring_format = 3},
     {.name = "0.5.0", .protocol = 5, .upgrade = Upgrade::to_0_5, .ring_format = 4},
     {.name = "0.6.0", .protocol = 6, .upgrade = Upgrade::to_0_6, .ring_format = 5},
+    {.name = "0.7.0", .protocol = 7, .upgrade = Upgrade::to_0_7, .ring_format = 6},
 };
 inline constexpr Release newest_release = releases[std::size(releases) - 1];
 
@@ -146,6 +147,11 @@ struct Feature {
   static constexpr ClusterFeature collection_listing{
       since("0.6.0"),
       {.code = ErrorCode::unsupported, .message = "listing collections needs 'kvcli cluster upgrade finish'"}};
+
+  /// Contexts and siblings hold the ids of the writes that they replace (causal/attempts.hpp).
+  static constexpr ClusterFeature replaced_ids{since("0.7.0")};
+  /// Every node honours the receipt or the idempotency record of a write that was not applied (atomic/batch.cpp).
+  static constexpr ClusterFeature unapplied_receipts{since("0.7.0")};
 };
 
 }  // namespace starling::ring

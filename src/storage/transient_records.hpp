@@ -10,6 +10,8 @@ inline constexpr const char* receipt_record_prefix = "atomic_receipts.";
 inline constexpr std::string_view offloaded_receipts_prefix = "atomic_offloaded.";
 /// Holds the last vote on an atomic key that this node has seen of each peer.
 inline constexpr const char* witnessed_votes_record = "atomic_witnessed";
+/// Holds the hashes of earlier rings (topology/ring_chain.hpp). Peers have them too.
+inline constexpr const char* ring_chain_record = "ring_chain";
 /// Followed by a partition's number (seen_snapshot.hpp).
 inline constexpr std::string_view seen_record_prefix = "storage.seen.";
 /// Likewise (reaped_records.hpp).
@@ -22,7 +24,7 @@ inline constexpr std::string_view spilled_retries_prefix = "storage.retries.";
 inline bool is_transient_record(std::string_view name) {
   return name.starts_with(receipt_record_prefix) || name.starts_with(seen_record_prefix) ||
          name.starts_with(spilled_retries_prefix) || name.starts_with(offloaded_receipts_prefix) ||
-         name.starts_with(reaped_dots_prefix) || name == witnessed_votes_record;
+         name.starts_with(reaped_dots_prefix) || name == witnessed_votes_record || name == ring_chain_record;
 }
 
 }  // namespace starling::storage

@@ -127,9 +127,11 @@ auto fields(Of<ActorCheckReply> auto& m) {
   return list(m.request, m.error, m.ahead, since(3, m.acknowledged), since(6, m.vouches));
 }
 constexpr MessageKind kind(Type<RingFetch>) { return {10, "ring_fetch"}; }
-auto fields(Of<RingFetch> auto&) { return std::tie(); }
+auto fields(Of<RingFetch> auto& m) { return list(since(7, m.with_chain)); }
 constexpr MessageKind kind(Type<RingIs>) { return {11, "ring_is"}; }
-auto fields(Of<RingIs> auto& m) { return std::tie(m.ring); }
+auto fields(Of<RingIs> auto& m) {
+  return list(m.ring, since(7, m.chain), since(7, m.with_chain), since(7, m.has_chain));
+}
 constexpr MessageKind kind(Type<EpochReport>) { return {46, "epoch_report", 4}; }
 auto fields(Of<EpochReport> auto& m) { return std::tie(m.epoch, m.reply_wanted); }
 

@@ -19,10 +19,17 @@ namespace starling::wire {
 
 /// A node that learns of a higher epoch fetches its ring.
 struct RingFetch {
+  bool with_chain{};
   friend bool operator==(const RingFetch&, const RingFetch&) = default;
 };
 struct RingIs {
   Bytes ring;  ///< ring::encode
+  /// On request: the hashes of the earlier rings that it does not name, newest first (topology/ring_chain.hpp).
+  std::vector<std::uint64_t> chain{};
+  bool with_chain{};
+  bool has_chain{};  ///< the sender answers such a request, which older releases do not
+
+  static RingIs of(Bytes ring) { return {.ring = std::move(ring), .has_chain = true}; }
   friend bool operator==(const RingIs&, const RingIs&) = default;
 };
 /// Tells the epoch of the sender's durable ring. A reply is sent once the receiver's ring is at least as new.

@@ -20,9 +20,11 @@ namespace starling::wire {
 /// Replicas say by actor which writes they have not received. Nodes acknowledge each other's flow marks.
 /// Watches subscribe to ranges, and replicas say how far they have reaped. Once that upgrade is finished, items can be
 /// atomic. Gossip has the HTTP addresses. Clusters can be linked (site_codec.hpp).
+/// 7: a ring can come with the hashes of all earlier ones. Once that upgrade is finished, siblings hold the ids of the
+/// writes that they replace.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
-inline constexpr Version newest_version = 6;
+inline constexpr Version newest_version = 7;
 
 /// The version used for messages stored on disk. Every supported release reads it, which allows downgrades.
 inline constexpr Version kept_version = 1;

@@ -24,7 +24,7 @@ VERSIONS = {"fbcf285": (0, 1), "30bae78": (0, 2), "35781eff": (0, 3), "6c04796":
 RELEASE = os.environ.get("RELEASE", list(VERSIONS)[-1])
 VERSION = VERSIONS[RELEASE]
 IS_FIRST = RELEASE == "fbcf285"  # SQLite only, no Python package, and no scan over all buckets
-NEEDS_FINISH = VERSION < (0, 6)  # `cluster upgrade finish` has something to enable in the release's clusters
+NEEDS_FINISH = VERSION < (0, 7)  # `cluster upgrade finish` has something to enable in the release's clusters
 PROGRAMS = ("kvnode", "kvcli")
 # Names that clash when the first release's files are compiled together, with the files in which they are renamed.
 NAMES_CLASH = {

@@ -43,7 +43,7 @@ class Column:
             self.settings |= feature.settings
         self.rounds = itertools.count()
         self.failures = {}
-        self.upgraded = True  # false while the features of this release are refused
+        self.upgraded = True  # false while the features of 0.6.0 are refused
         self.has_collections = True  # likewise for those of release 0.5.0
         self.cleanup = contextlib.ExitStack()
 

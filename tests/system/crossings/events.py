@@ -574,7 +574,7 @@ def upgrade(column):
         if programs.VERSION < (0, 5):
             node.settings["quorum.read"] = "quorum"  # with "one", an upload can fail in 0.4.0
 
-    column.upgraded, column.has_collections = not programs.NEEDS_FINISH, programs.VERSION >= (0, 5)
+    column.upgraded, column.has_collections = programs.VERSION >= (0, 6), programs.VERSION >= (0, 5)
     cluster = populated(column, prepare=downgrade)
     for node in cluster.members:
         cluster.stop(node)
