@@ -118,8 +118,11 @@ port::StatusReply collect_status(const Rooms& rooms, WallTime wall, Instant now)
     add_replica_problems(cluster, now, status.problems);
     add_configuration_problems(cluster, now, status);
   }
-  if (const auto& recovering = rooms.recovering.partitions(); !recovering.empty())
-    status.problems.push_back(health::recovering_problem(recovering.size()));
+  if (const auto& recovering = rooms.recovering.partitions(); !recovering.empty()) {
+    std::vector<std::string> awaited;
+    if (rooms.cluster) awaited = health::awaited_replicas(recovering, rooms.cluster->ring(), status.members);
+    status.problems.push_back(health::recovering_problem(recovering.size(), "this node", awaited));
+  }
   append(status.problems, rooms.troubles.problems(now));
   return status;
 }

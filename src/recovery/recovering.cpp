@@ -31,7 +31,7 @@ bool overlaps(const storage::TokenRange& range, const ring::Ring& ring, Partitio
 
 }  // namespace
 
-Recovering::Recovering(const storage::BootRecord& boot) : lost_(boot.lost) {
+Recovering::Recovering(const storage::BootRecord& boot) : lost_(boot.lost), uncertain_(boot.uncertain) {
   decode(boot.record(record_name), lacking_);
   partitions_ = lacking_;
 }
@@ -40,7 +40,10 @@ void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port:
   std::erase_if(lacking_, [&](PartitionId partition) { return partition.value >= ring.partitions(); });
   for (std::uint32_t number = 0; number < ring.partitions(); ++number) {
     const PartitionId partition{static_cast<std::uint16_t>(number)};  // former owners still hand their rows over
-    if (std::ranges::none_of(lost_, [&](const auto& range) { return overlaps(range, ring, partition); })) continue;
+    const auto is_hit = [&](const storage::TokenRange& range) { return overlaps(range, ring, partition); };
+    if (ring.owns(self, partition) && std::ranges::any_of(uncertain_, is_hit) && !planted(Bug::uncertain_replica_votes))
+      lacking_.insert(partition);
+    if (std::ranges::none_of(lost_, is_hit)) continue;
     const port::Ticket ticket = *telling_.insert(tickets.next()).first;
     out.store(ticket, storage::Recover{partition, ring.first_token(partition), ring.last_token(partition)});
     if (ring.owns(self, partition)) lacking_.insert(partition);
@@ -49,7 +52,8 @@ void Recovering::start(bool in_doubt, const ring::Ring& ring, NodeId self, port:
     const auto ours = ring.partitions_of(self);
     lacking_.insert(ours.begin(), ours.end());
   }
-  if (!telling_.empty() || in_doubt) save(tickets, out);
+  if (!telling_.empty() || in_doubt || !uncertain_.empty()) save(tickets, out);
+  if (!uncertain_.empty()) out.store(tickets.next(), storage::SaveRecord{storage::uncertain_ranges_record, {}});
   if (lacking_.empty() && partitions_.empty()) return;
   refuse_reads(tickets, out);
   if (ring.preference_list({0}).size() == 1)

@@ -65,6 +65,7 @@ class Recovering {
   std::set<PartitionId> partitions_;  ///< both
   std::optional<port::Ticket> refusing_;
   std::vector<storage::TokenRange> lost_;
+  std::vector<storage::TokenRange> uncertain_;  ///< as in the BootRecord
   std::set<port::Ticket> telling_;  ///< partitions that have lost rows
 };
 

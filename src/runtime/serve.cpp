@@ -109,7 +109,13 @@ void report_boot(const Settings& settings, const storage::BootRecord& boot, bool
     log.info("the data is in " + directory);
   if (left_alone)
     log.info("this node was an empty single-node cluster and cluster.seeds names others: joining them as a new node");
-  if (boot.unclean_stop && boot.damage.empty())
+  if (boot.restored_last_write)
+    log.warning("the last write before the crash was torn or damaged, and has been restored from its second copy");
+  if (!boot.uncertain.empty())
+    log.warning(
+        "the last write before the crash was torn or damaged, and may have held a vote on an atomic key: its "
+        "partitions recover from all other replicas");
+  else if (boot.unclean_stop && boot.damage.empty())
     log.info(
         "the last process of this node did not end cleanly: it was killed, or the machine lost power. "
         "Nothing has to be done");

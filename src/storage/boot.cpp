@@ -152,6 +152,12 @@ class Booting {
   void find_losses() {
     if (const auto record = boot_.records.extract(lost_ranges_record))
       boot_.lost = decode_ranges(record.mapped()).value_or(std::vector{TokenRange{Token{}, Token{~0ULL}}});
+    LastWrite last = engine_.last_write();
+    boot_.restored_last_write = last.restored;
+    boot_.uncertain = std::move(last.uncertain);
+    if (const auto record = boot_.records.extract(uncertain_ranges_record))
+      for (const TokenRange& range : decode_ranges(record.mapped()).value_or(std::vector<TokenRange>()))
+        boot_.uncertain.push_back(range);
   }
 
   static Bytes encoded(std::uint64_t place) {
@@ -163,6 +169,9 @@ class Booting {
   Result<> write() {
     auto done = write_identity();
     if (done && boot_.fresh) done = save_sealed_record(engine_, reaped_record, encode_reaped_record(0));
+    // This commit overwrites the traces of the last write.
+    if (done && !boot_.uncertain.empty())
+      done = save_sealed_record(engine_, uncertain_ranges_record, encode_ranges(boot_.uncertain));
     if (done && marks_fork_) done = save_sealed_record(engine_, own_actors_record, "1");
     return done && !changed_.empty() ? engine_.save_states(changed_) : done;
   }

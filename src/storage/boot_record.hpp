@@ -16,6 +16,8 @@ namespace starling::storage {
 /// so (Recover) and the node removes it.
 inline constexpr const char* lost_ranges_record = "lost_ranges";
 
+/// Holds BootRecord::uncertain, until the node has noted that those partitions recover.
+inline constexpr const char* uncertain_ranges_record = "uncertain_ranges";
 /// There while a directory is in another place than in its last life, and nobody has shown yet that it is the one that
 /// the other nodes know. The node removes it once that is shown.
 inline constexpr const char* moved_record = "moved";
@@ -36,6 +38,8 @@ struct BootRecord {
   std::map<std::string, Bytes> records;
   KeptTrees trees;               ///< of the rows, if the last stop was a clean one
   std::vector<TokenRange> lost;  ///< rows may be missing here, and nobody has told the partitions yet
+  std::vector<TokenRange> uncertain;  ///< an unreadable last write may have held votes on these keys
+  bool restored_last_write{};         ///< from its second copy
   std::vector<ActorClaim>
       retired;  ///< actors that this boot has put in doubt, and how far other replicas may know them
   std::vector<std::string> damage;  ///< what could not be read and how it was replaced, in words for the log

@@ -14,6 +14,7 @@
 #include "base/time.hpp"
 #include "format/key.hpp"
 #include "storage/disk_reads.hpp"
+#include "storage/merkle_tree.hpp"
 #include "storage/row_summary.hpp"
 
 namespace starling::storage {
@@ -25,6 +26,13 @@ class BucketIndex;
 /// Whether an acknowledged write survives the loss of power ("full"), or only the loss of the
 /// process ("normal": after an unclean stop all our actors are in doubt).
 enum class Durability : std::uint8_t { full, normal };
+
+/// A node cannot tell whether its last write before a crash was torn, and so never acknowledged, or was damaged later.
+/// For a vote on an atomic key that matters, so the engines look for traces of one.
+struct LastWrite {
+  bool restored{};                      ///< it was unreadable, and its second copy has replaced it
+  std::vector<TokenRange> uncertain{};  ///< it is lost, and may have held votes on these keys
+};
 
 struct EngineStats {
   std::uint64_t file_bytes{};
@@ -179,6 +187,8 @@ class Engine {
     bool complete = true;        ///< false: damage was met, and any of them may be older than what was saved last
   };
   virtual Result<States> load_states() = 0;
+  /// For a salvage: reads a second copy of the states, if the engine has one.
+  virtual Result<States> load_spare_states() { return load_states(); }
   /// All states that a transaction has changed, in one call.
   virtual Result<> save_states(std::span<const StateRow> states) = 0;
 
@@ -212,14 +222,13 @@ class Engine {
   /// Without a transaction: `disk_full` if the disk was full and has no room yet, else begin() goes well again.
   virtual Result<> look_for_room() = 0;
 
-  enum class Pace : std::uint8_t { busy, pause, idle };
+  enum class Pace : std::uint8_t { busy, idle };
   /// Housekeeping between batches: cheap when there is nothing to do. `idle`: nobody waits.
   virtual Result<> maintain(Pace pace) = 0;
   /// The last maintain() has left work for the next one, since each takes a short step.
   virtual bool has_chores() const { return false; }
-  /// Returns whether to call maintain() with `pause` if no work comes within `pause_length`.
-  virtual bool awaits_pause() const { return false; }
-  static constexpr Duration pause_length = 20ms;
+  /// Returns what the engine has found of the last write before a crash.
+  virtual LastWrite last_write() const { return {}; }
   /// Reads everything and looks for damage. A crash is no reason to: it takes as long as there is data.
   virtual Result<> check() = 0;
   /// Fails if another process has deleted, moved or replaced files that the next start needs. Takes little time: where

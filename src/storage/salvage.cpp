@@ -113,8 +113,12 @@ class Salvaging {
   }
 
   Result<> copy_states() {
-    const auto states = damaged_.load_states();
-    if (!states || !states->complete) salvage_.lost = {{Token{}, last_token}};
+    auto states = damaged_.load_states();
+    if (!states || !states->complete) {
+      salvage_.lost = {{Token{}, last_token}};
+      // Rows are stored without the part of their contexts that the states hold. Without it, replaced values return.
+      if (auto spare = damaged_.load_spare_states(); spare && spare->complete) states = std::move(spare);
+    }
     if (!states) return {};
     return write([&] { return fresh_.save_states(states->rows); });
   }

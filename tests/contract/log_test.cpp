@@ -93,27 +93,56 @@ class Logged {
   std::unique_ptr<LogEngine> engine_;
 };
 
-TEST_CASE("after a pause the loss of the block with the last vote is told from a torn end") {
-  for (const std::uint64_t later_rows : {0U, 1U, 7U, 8U, 9U})
-    for (const bool is_damaged : {false, true}) {
-      CAPTURE(later_rows);
-      Logged log({.segment_bytes = 65'536});
-      const auto pause = [&] { return !log.engine().awaits_pause() || log.engine().maintain(Engine::Pace::pause); };
-      log.write(0, 8);
-      CHECK_FALSE(log.engine().awaits_pause());
-      REQUIRE(log.engine().begin());
-      REQUIRE(log.engine().insert(*ring::Key::make_atomic("", "key"), "vote"));
-      REQUIRE(log.engine().commit());
-      REQUIRE(pause());
-      log.write(8, 8 + later_rows);
-      REQUIRE(pause());
-      log.mount.lose_power(Fate::nothing_survives());
-      log.kill();
-      if (is_damaged) damage_file(log.mount.files(), log.files("segment-").back(), 4096, Damage::zeroed_block);
-      REQUIRE(log.open().has_value() != is_damaged);
-      if (is_damaged) REQUIRE((log.salvage() && log.open()));
-      CHECK(log.whole_rows(8 + later_rows) >= (is_damaged ? 6 : 8 + later_rows));
-    }
+const ring::Key voted_key = *ring::Key::make_atomic("", "key");
+
+void vote(Logged& log, const Bytes& row) {
+  REQUIRE(log.engine().begin());
+  REQUIRE(log.engine().insert(voted_key, row));
+  REQUIRE(log.engine().commit());
+}
+
+TEST_CASE("damage to any block after a power cut never removes a vote unnoticed") {
+  for (const std::size_t vote_bytes : {4U, 6000U, 40'000U})
+    for (const std::uint64_t later_rows : {0U, 1U, 7U, 8U, 9U})
+      for (std::uint64_t at = 4096; at < 4096 + vote_bytes + 16'384; at += 4096)
+        for (const Damage damage : {Damage::zeroed_block, Damage::junk_block, Damage::flipped_bit}) {
+          INFO(vote_bytes << " bytes, " << later_rows << " later rows, damage at " << at);
+          Logged log({.segment_bytes = 262'144});
+          log.write(0, 8);
+          vote(log, Bytes(vote_bytes, 'v'));
+          log.write(8, 8 + later_rows);
+          log.mount.lose_power(Fate::nothing_survives());
+          log.kill();
+          const std::string segment = log.files("segment-").back();
+          if (at + 600 >= log.mount.files().file(log.mount.files().find(segment).value()).bytes().size()) continue;
+          damage_file(log.mount.files(), segment, at + 600, damage);
+          if (!log.open()) {  // the damage is reported
+            REQUIRE((log.salvage() && log.open()));
+            continue;
+          }
+          Bytes row;
+          if (log.engine().get(voted_key, row).value()) continue;
+          CHECK(vote_bytes > 32'768);
+          const auto uncertain = log.engine().last_write().uncertain;
+          CHECK(std::ranges::any_of(uncertain, [](const auto& range) { return range.contains(voted_key.token); }));
+        }
+}
+
+TEST_CASE("a damaged last vote is restored from its copy, for good") {
+  Logged log({.segment_bytes = 65'536});
+  vote(log, "the vote");
+  log.kill();
+  const std::string segment = log.files("segment-").back();
+  log.flip(segment, log.mount.files().file(log.mount.files().find(segment).value()).bytes().find("the vote"));
+  for (const bool is_first_start : {true, false}) {
+    REQUIRE(log.open());
+    CHECK(log.engine().last_write().restored == is_first_start);
+    CHECK(log.engine().last_write().uncertain.empty());
+    Bytes row;
+    CHECK((log.engine().get(voted_key, row).value() && row == "the vote"));
+    log.mount.lose_power(Fate::nothing_survives());
+    log.kill();
+  }
 }
 
 TEST_CASE("a frame that turned bad is told from a torn end by any that came after it") {

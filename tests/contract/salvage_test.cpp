@@ -8,7 +8,6 @@
 #include "causal/codec.hpp"
 #include "contract/script.hpp"
 #include "storage/memory/memory_engine.hpp"
-#include "support/known_fault.hpp"
 
 /// A file that is damaged gives up what can be read, and the other replicas bring back the rest.
 namespace starling::test {
@@ -151,7 +150,7 @@ TEST_CASE("without being told of a loss a replica takes what it has lost for rep
 }
 
 // A row stores only the part of its context that its partition's `seen` does not imply.
-TEST_CASE("a row still replaces another replica's write after its partition's state is lost") {
+TEST_CASE("a row still replaces another replica's write after damage to any page") {
   const ring::Key key = script_key(0);
   const PartitionId partition = partition_of(key);
   causal::Object older{.siblings = {{.dot = {{1}, 1}, .value = "older"}}};
@@ -160,22 +159,31 @@ TEST_CASE("a row still replaces another replica's write after its partition's st
   newer.context.advance({{2}, 1});
   const auto merge = [&](const causal::Object& object) { return Merge{partition, key, causal::encode(object)}; };
 
-  Random random(1);
-  MemoryEngine damaged, fresh;
-  std::vector<Command> before{merge(older), merge(newer)};
-  Shard::open(damaged, random.fork()).value().run(before);
-  REQUIRE(fresh.begin());
-  REQUIRE(damaged.scan({}, Token{UINT64_MAX}, [&](Token, BytesView, BytesView row) {
-    return fresh.insert(key, row) ? Engine::Visit::go_on : Engine::Visit::stop;
-  }));
-  REQUIRE(fresh.commit());
-
-  auto shard = Shard::open(fresh, random.fork()).value();
-  std::vector<Command> after{Recover{partition, first_token(partition), last_token(partition)}, merge(older)};
-  for (const auto& answer : shard.run(after)) REQUIRE(answer);
-  const auto siblings = std::get<GetAnswer>(shard.read(Get{partition, key}).value()).object.siblings;
-  CHECK(std::ranges::count(siblings, "newer", &causal::Sibling::value) == 1);
-  check_known_fault("a replaced value returns after damage to a partition's state in SQLite", siblings.size() == 1);
+  for (const bool is_folded : {false, true}) {
+    Machine machine;
+    REQUIRE((machine.open() && machine.boot()));
+    machine.run({merge(older), merge(newer)});
+    if (is_folded) REQUIRE(machine.engine().maintain(Engine::Pace::idle));
+    machine.close();
+    FileSystem& sound = machine.mount().files();
+    int lost_states = 0;
+    for (std::uint64_t at = 200; at < sound.file(sound.find(damaged_file).value()).bytes().size(); at += 2048) {
+      CAPTURE(at);
+      FileSystem files = sound;
+      files.file(files.find(damaged_file).value()).flip_bit(8 * at);
+      MemoryEngine fresh;
+      const auto saved = salvage_into(fresh, std::move(files));
+      if (!saved || saved->rows == 0) continue;
+      lost_states += within(key.token, saved->lost) ? 1 : 0;
+      auto shard = Shard::open(fresh, Random(1)).value();
+      std::vector<Command> after{Recover{partition, first_token(partition), last_token(partition)}, merge(older)};
+      for (const auto& answer : shard.run(after)) REQUIRE(answer);
+      const auto siblings = std::get<GetAnswer>(shard.read(Get{partition, key}).value()).object.siblings;
+      REQUIRE(siblings.size() == 1);
+      CHECK(siblings[0].value == "newer");
+    }
+    CHECK(lost_states > 0);
+  }
 }
 
 TEST_CASE("a damaged row goes when its partition recovers, the others keep what they know") {

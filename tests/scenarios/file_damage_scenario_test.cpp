@@ -93,9 +93,10 @@ TEST_CASE("healthy replicas keep their values when a storage bug makes another c
   scene.world.run_for(5s);
   const auto newest = std::prev(scene.disk().files()->names().end());
   const std::string segment = newest->first;
-  const auto end = [&] { return scene.disk().files()->file(newest->second).bytes().find_last_not_of('\0'); };
   scene.change(7, 0, false);
-  const std::uint64_t in_frame = end();
+  const Bytes value = scene.history.value_of(scene.history.ops.size() - 1);
+  const std::uint64_t in_frame = scene.disk().files()->file(newest->second).bytes().find(value);
+  REQUIRE(in_frame != Bytes::npos);
   for (std::size_t key = 8; key < DamageScene::keys; ++key) scene.change(key, 0, false);
   scene.world.host(DamageScene::victim).kill();
   scene.disk().damage(segment, in_frame, vfs::Damage::flipped_bit);

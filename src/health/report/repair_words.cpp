@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/words.hpp"
+#include "membership/node_names.hpp"
 
 namespace starling::health {
 
@@ -70,10 +71,22 @@ std::vector<port::Problem> repair_problems(const RepairStatusReply& status, cons
   return problems;
 }
 
-port::Problem recovering_problem(std::size_t partitions, std::string_view node) {
+std::vector<std::string> awaited_replicas(const std::set<PartitionId>& partitions, const ring::Ring& ring,
+                                          const std::vector<port::MemberInfo>& members) {
+  std::vector<std::string> awaited;
+  for (const port::MemberInfo& member : members) {
+    const auto has_replica = [&](PartitionId partition) { return ring.owns(member.update.node, partition); };
+    if (member.update.state != wire::MemberState::alive && std::ranges::any_of(partitions, has_replica))
+      awaited.push_back(membership::title(member.update));
+  }
+  return awaited;
+}
+
+port::Problem recovering_problem(std::size_t partitions, std::string_view node,
+                                 const std::vector<std::string>& awaited) {
   return {fmt::format("{} partitions of {} are recovering: they accept writes, but other replicas serve reads "
-                      "until the missing data is fetched",
-                      partitions, node),
+                      "until the missing data is fetched{}",
+                      partitions, node, awaited.empty() ? "" : ". That waits for " + membership::listed(awaited)),
           "it needs all other replicas: keep them running, and remove any that is lost for good. 'kvcli repair now' "
           "speeds this up"};
 }

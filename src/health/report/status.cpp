@@ -74,7 +74,8 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
                                      start())};
   const auto lacking = source.impairments.recovering.find(update.node);
   if (lacking == source.impairments.recovering.end()) return std::nullopt;
-  return recovering_problem(lacking->second.size(), membership::title(update));
+  return recovering_problem(lacking->second.size(), membership::title(update),
+                            awaited_replicas(lacking->second, *source.ring, source.members));
 }
 
 /// Returns one problem for a machine of several members that are all down, unless one of them needs other advice.

@@ -173,11 +173,6 @@ bool DiskThread::read_what_waits() {
 
 bool DiskThread::wait_for_work(DiskBatch& batch) {
   std::unique_lock lock(queues_);
-  if (!has_chores_ && lane_.awaits_pause() && !sleep_until(lock, 1, storage::Engine::pause_length)) {
-    lock.unlock();
-    keep_house(storage::Engine::Pace::pause);
-    lock.lock();
-  }
   for (Clock::time_point chores_due; !sleep_until(lock, 1, has_chores_ ? chore_pause : idle_after);) {
     lock.unlock();
     check_files();

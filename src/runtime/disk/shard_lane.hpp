@@ -52,7 +52,6 @@ class ShardLane {
   std::vector<Result<storage::Answer>> run(DiskBatch& batch, const Unsynced& unsynced = {});
   /// A step of housekeeping. True: there is more to do.
   Result<bool> maintain(storage::Engine::Pace pace);
-  bool awaits_pause() const { return engine_.awaits_pause(); }
   /// See Shard::check_files().
   Result<> check_files();
 

@@ -88,8 +88,13 @@ class FileDirectory final : public Directory {
     return engine_.get();
   }
   void close() override { engine_.reset(); }
+  void cut_power() override {
+    is_power_cut_ = true;
+    mount_.troubles().plan({.mishap = vfs::Mishap::lost_sync, .lasting = true, .written = draw_fate()});
+  }
   void crash() override {
-    if (random_.chance(1, 2)) {
+    if (is_power_cut_) mount_.troubles().end();
+    if (!std::exchange(is_power_cut_, false) && random_.chance(1, 2)) {
       mount_.kill_process();
     } else {
       mount_.lose_power(draw_fate());
@@ -142,6 +147,7 @@ class FileDirectory final : public Directory {
   EngineKind kind_;
   Random random_;
   vfs::Mount mount_;
+  bool is_power_cut_{};
   storage::LogEngineOptions log_ = small_log;
   std::unique_ptr<storage::Engine> engine_;
   std::uint64_t machine_starts_ = 1;

@@ -43,6 +43,8 @@ class Directory {
   virtual void close() = 0;
   /// The process is gone at once, and perhaps the power with it: what was not durable may be lost.
   virtual void crash() = 0;
+  /// The power fails during the next sync, or at the next crash() if that comes first.
+  virtual void cut_power() {}
   /// One more after each crash that the machine's memory did not outlive.
   virtual std::uint64_t machine_starts() const = 0;
 

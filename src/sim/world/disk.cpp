@@ -208,11 +208,6 @@ void Disk::keep_house(storage::Engine::Pace pace) {
 }
 
 void Disk::keep_house_when_idle() {
-  if (const Instant pause = worked_at_ + storage::Engine::pause_length;
-      engine_->awaits_pause() && pause > agenda_.now())
-    agenda_.at(pause, [this, life = life_, since = worked_at_] {
-      if (life == life_ && since == worked_at_ && !is_running_ && !stalled()) keep_house(storage::Engine::Pace::pause);
-    });
   if (std::exchange(idle_awaited_, true)) return;
   agenda_.at(worked_at_ + idle_after, [this, life = life_] {
     if (life != life_) return;
@@ -227,6 +222,12 @@ void Disk::stop() {
   closed_in_order_ = shard_ && !shard_->poisoned() && storage::mark_clean_stop(*engine_, shard_->trees());
   closed_in_order_ ? directory_->close() : directory_->crash();
   leave();
+}
+
+void Disk::cut_power() {
+  directory_->cut_power();
+  if (is_running_ && !is_written_) unsynced_ = write(false);
+  if (is_running_) shard_->sync(unsynced_);
 }
 
 void Disk::crash() {

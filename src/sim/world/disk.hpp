@@ -61,6 +61,8 @@ class Disk {
   void stop();
   /// The process dies.
   void crash();
+  /// Makes the crash() that must follow a power cut, in the middle of the sync of the batch that runs.
+  void cut_power();
   /// How the last process ended: all that it has done is there, and the directory says so.
   bool closed_in_order() const { return closed_in_order_; }
 

@@ -11,6 +11,7 @@
 #include "base/random.hpp"
 #include "storage/log/file_names.hpp"
 #include "storage/log/recovery.hpp"
+#include "storage/log/vote_copy.hpp"
 
 namespace starling::storage::log {
 
@@ -40,6 +41,7 @@ Result<Log> Log::open(Files& files, const LogOptions& options, const std::option
   log.segments_ = std::move(found->segments);
   log.last_ = found->last;
   log.proven_ = found->proven;
+  log.last_write_ = std::move(found->last_write);
   for (const auto& [number, segment] : log.segments_) {
     log.bytes_ += segment.end;
     if (!start || number > start->segment) log.written_ += segment.end;
@@ -195,6 +197,7 @@ Result<> Log::sync() {
   // A failed sync is final. The kernel may have dropped the dirty pages, and a second sync would succeed without them.
   if (!sound_) return sound_;
   if (proven_ == segment.end) return check_newest();
+  if (sound_ = write_evidence(segment); !sound_) return sound_;
   auto synced = wait_for([&] {
     auto done = segment.file->sync();
     // A sync also succeeds on a deleted file, which the next start would not find.
@@ -209,22 +212,25 @@ Result<> Log::sync() {
   return synced;
 }
 
-bool Log::needs_proof() const {
-  const Position end = next().begin();
-  return vote_end_.segment == end.segment && last_.offset < next_block(vote_end_.offset) && proven_ == end.offset &&
-         end != end_at_proof_;
+void Log::mark_vote(BytesView frame, std::span<const Token> keys) {
+  vote_end_ = next().begin();
+  evidence_.assign(frame_unit, '\0');
+  append_vote_note(evidence_, segments_.rbegin()->second.head.mark, last_.offset, keys, frame);
 }
 
-Result<> Log::write_proof() {
-  if (!sound_ || !needs_proof()) return sound_;
-  end_at_proof_ = next().begin();
-  Segment& segment = segments_.rbegin()->second;
+/// Keeps the loss of one block from removing a vote, and passing for a torn write. A vote that is not durable yet gets
+/// its note. For an earlier one an empty frame proves how much of the log is durable, until a real frame in a later
+/// block does. A full disk may have no space for either.
+Result<> Log::write_evidence(Segment& segment) {
+  const bool is_at_risk = vote_end_.segment == newest() && last_.offset < next_block(vote_end_.offset);
+  if (evidence_.empty() && !is_at_risk) return {};
   Bytes proof(frame_header_bytes, '\0');
   // The inverted checksum keeps the proof out of the chain, so replay never takes it for a commit.
   seal_frame(proof, segment.head.mark, {.previous = ~last_.checksum, .proven = proven_});
-  auto written = write(segment, next_block(segment.end), proof);
-  if (!written && written.error().code == ErrorCode::disk_full) return {};
-  return sound_ = written ? wait_for([&] { return segment.file->sync(); }) : written;
+  evidence_.replace(0, proof.size(), proof);
+  auto written = write(segment, next_block(segment.end), evidence_);
+  evidence_.clear();
+  return written || written.error().code != ErrorCode::disk_full ? written : Result<>{};
 }
 
 Result<> Log::check_file(const Segment& segment) const {

@@ -74,14 +74,9 @@ class Log {
   /// Makes all appended frames durable. Fails like check_newest().
   Result<> sync();
 
-  /// Notes that the last frame holds a vote of Paxos, which must not be lost unnoticed.
-  void mark_vote() { vote_end_ = next().begin(); }
-  /// Returns whether damage to one block could remove a durable vote, and pass for a torn write.
-  bool needs_proof() const;
-  /// If so, syncs an empty frame in the block after the log's end, which proves the log durable. It is no part of the
-  /// log, and later frames overwrite it.
-  Result<> write_proof();
-
+  /// Notes that the frame just appended holds votes of Paxos: on these atomic keys, or in records (vote_copy.hpp).
+  void mark_vote(BytesView frame, std::span<const Token> keys);
+  const LastWrite& last_write() const { return last_write_; }
   /// Fails if the next start would not find the newest segment.
   Result<> check_newest();
   /// Checks the newest segment, and the next few of the others in turn.
@@ -144,6 +139,7 @@ class Log {
   Result<bool> keep_free(std::uint32_t segment, std::uint64_t file_bytes);
   Result<> write(Segment& segment, std::uint64_t at, BytesView bytes);
   void fill_ahead(Segment& segment, std::uint64_t end);
+  Result<> write_evidence(Segment& segment);
   Result<> rewrite_tail();
   Result<> check_file(const Segment& segment) const;
   void limit_open_files();
@@ -166,7 +162,8 @@ class Log {
   std::map<std::uint32_t, Segment> segments_;
   LastFrame last_;
   Position vote_end_;
-  Position end_at_proof_;
+  Bytes evidence_;  ///< for the next sync: the space for a proof, and the note of an unsynced vote
+  LastWrite last_write_;
   std::uint32_t proven_{};  ///< durable bytes of the newest segment
   std::uint64_t bytes_{};   ///< of all segments
   std::uint64_t written_{};

@@ -325,8 +325,6 @@ Result<> LogEngine::look_for_room() { return state_->space.check(); }
 /// Saves the index when that adds at most a sixth to the bytes written, and at most every four segments. Chunks count
 /// an eighth, because recovery replays them quickly.
 Result<> LogEngine::maintain(Pace pace) {
-  if (pace != Pace::busy)
-    if (auto proven = state_->store->log().write_proof(); !proven || pace == Pace::pause) return proven;
   log::Store& store = *state_->store;
   state_->fit_cache();
   if (pace == Pace::idle && !has_chores()) store.log().background().trim(0);
@@ -365,7 +363,7 @@ Result<> LogEngine::update_manifest(Pace pace) {
 
 bool LogEngine::has_chores() const { return state_->space.is_compacting() || state_->store->saves_index(); }
 
-bool LogEngine::awaits_pause() const { return state_->store->log().needs_proof(); }
+LastWrite LogEngine::last_write() const { return state_->store->log().last_write(); }
 
 Result<> LogEngine::check() { return state_->store->log().check(); }
 

@@ -70,7 +70,7 @@ class LogEngine final : public Engine {
   Result<> look_for_room() override;
   Result<> maintain(Pace pace) override;
   bool has_chores() const override;
-  bool awaits_pause() const override;
+  LastWrite last_write() const override;
   Result<> check() override;
   Result<> check_files() override;
   EngineStats stats() const override;

@@ -8,6 +8,7 @@
 
 #include "base/ensure.hpp"
 #include "storage/log/file_names.hpp"
+#include "storage/log/vote_copy.hpp"
 
 namespace starling::storage::log {
 
@@ -56,7 +57,7 @@ class Replay {
   Result<> read_segment(std::uint32_t number, bool is_newest) {
     auto file = files_.open(name_of(segment_prefix, number));
     if (!file) return std::unexpected(std::move(file.error()));
-    const auto bytes = read_all(**file);
+    auto bytes = read_all(**file);
     if (!bytes) return std::unexpected(bytes.error());
     const auto head = decode_head(*bytes);
     const bool is_start = start_ && number == start_->segment;
@@ -78,6 +79,8 @@ class Replay {
       found_.proven = start_->offset;
     }
     read_frames(segment, *bytes);
+    if (is_newest)
+      if (auto restored = restore_vote(segment, **file, *bytes); !restored) return restored;
     if (is_newest && bytes->size() < head->size_min) return damaged(number, static_cast<std::uint32_t>(bytes->size()));
     if (head->size_min != 0) {  // the zeros at the end may be a hole
       const std::uint64_t written = std::max<std::uint64_t>(segment.end, bytes->find_last_not_of('\0') + 1);
@@ -96,6 +99,30 @@ class Replay {
       found_.proven = std::max(found_.proven, frame->proven);
       segment.end += frame->bytes;
     }
+  }
+
+  /// Looks for the note of a frame that is missing at the end. Replays the frame's copy, or reports its keys.
+  Result<> restore_vote(Segment& segment, File& file, Bytes& bytes) {
+    for (std::size_t at = segment.end; at < bytes.size(); at += frame_unit) {
+      if (mark_in(BytesView(bytes).substr(at)) != ~segment.head.mark) continue;
+      const auto note = open_vote_note(BytesView(bytes).substr(at), segment.head.mark);
+      if (!note || note->offset < segment.end) continue;
+      const auto copy = open_frame(note->copy, segment.head.mark);
+      if (copy && note->offset == segment.end && copy->previous == found_.last.checksum) {
+        Bytes frame(note->copy.substr(0, frame_size(note->copy)));
+        frame.resize(copy->bytes);
+        auto written = file.write(segment.end, frame);
+        if (!written && written.error().code != ErrorCode::disk_full) return written;
+        if (written) {
+          bytes.replace(segment.end, frame.size(), frame);
+          read_frames(segment, bytes);
+          found_.last_write.restored = true;
+          continue;
+        }
+      }
+      found_.last_write.uncertain.insert(found_.last_write.uncertain.end(), note->keys.begin(), note->keys.end());
+    }
+    return {};
   }
 
   /// Tells damage from a torn end: a later frame proves that the bad one had been durable.

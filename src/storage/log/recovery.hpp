@@ -14,6 +14,7 @@ struct Recovered {
   std::map<std::uint32_t, Segment> segments;
   LastFrame last;
   std::uint32_t proven{};  ///< bytes of the newest segment that are known to be durable
+  LastWrite last_write;
 };
 
 /// Returns the numbers of the segments that lead up to the newest without a hole. Older ones are compacted segments

@@ -13,6 +13,7 @@
 #include "storage/log/manifest.hpp"
 #include "storage/log/recovery.hpp"
 #include "storage/records.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::storage::log {
 
@@ -94,6 +95,7 @@ Result<> Store::begin() {
   changes_.clear();
   chunks_.clear();
   has_vote_ = false;
+  voted_keys_.clear();
   if (!saves_index()) labels_.buckets().prune();  // A saved index names each id once.
   in_transaction_ = true;
   return {};
@@ -103,7 +105,7 @@ Result<> Store::commit() {
   ensure(in_transaction_, "no transaction to commit");
   if (!changes_.empty())
     if (auto written = log_->append(frame_); !written) return written;
-  if (has_vote_) log_->mark_vote();
+  if (has_vote_) log_->mark_vote(frame_, voted_keys_);
   for (const Place& place : chunks_) {
     log_->mark_cold(place);
     unsaved_chunk_bytes_ += place.size;
@@ -161,14 +163,20 @@ Result<> Store::save_manifest(std::vector<Engine::Record> records) {
 
 // --- Changes ----------------------------------------------------------------------------------
 
+/// The votes on rings, and the ceiling of promises, are records.
+void Store::note_vote(TableId table, const ring::Key& key) {
+  if (ring::is_register(key.kind)) voted_keys_.push_back(key.token);
+  has_vote_ |= ring::is_register(key.kind) || (table.kind == TableId::Kind::records && !is_transient_record(key.bytes));
+}
+
 Result<> Store::insert(TableId table, const ring::Key& key, BytesView row, const causal::Object* object) {
-  has_vote_ |= ring::is_register(key.kind);
+  note_vote(table, key);
   return write({.table = table, .id = free_id(table, key.token), .erased = false, .key = key.bytes, .row = row},
                object);
 }
 
 Result<> Store::update(TableId table, const ring::Key& key, BytesView row, const causal::Object* object) {
-  has_vote_ |= ring::is_register(key.kind);
+  note_vote(table, key);
   SlotId id{key.token};
   if (index(table).has_ordinal(key.token)) {
     Bytes bytes;

@@ -103,6 +103,7 @@ class Store {
   Result<> confirm_end();
   /// Returns where the current transaction's frame will be written.
   Place frame_place() const { return log_->next(); }
+  void note_vote(TableId table, const ring::Key& key);
   SlotId free_id(TableId table, Token token) const;
   /// Acts as read(), but may return a view into the cache.
   Result<Entry> view(const Place& place, Bytes& bytes, Reader reader);
@@ -130,7 +131,8 @@ class Store {
   bool in_transaction_{};
   Bytes frame_;
   std::vector<Change> changes_;
-  bool has_vote_{};            ///< the current frame changes an atomic key, other than by compaction
+  bool has_vote_{};  ///< the current frame changes an atomic key or a record, other than by compaction
+  std::vector<Token> voted_keys_;
   std::vector<Place> chunks_;  ///< in the current frame; evicted from the page cache after the sync
   Bytes shown_;                ///< the entry that a scan is at
   /// Reused buffers.

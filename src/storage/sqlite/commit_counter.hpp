@@ -22,11 +22,17 @@ class CommitCounter {
   Result<> raise(const Database& database);
   /// Fails with `storage_failed` if the database may mix two states.
   Result<> check(const Database& database) const;
+  /// Returns whether it is known to do so. An unreadable counter is damage to one page, and proves nothing more.
+  bool has_lost_commits() const { return has_lost_commits_; }
+  /// Returns whether the WAL had the remains of a further commit with an atomic key, which SQLite has not replayed.
+  bool may_have_lost_vote() const { return may_have_lost_vote_; }
 
  private:
   std::optional<Statement> raise_;
   std::int64_t changes_{};  ///< of the connection, after the last raise()
   std::string_view damage_;
+  bool has_lost_commits_{};
+  bool may_have_lost_vote_{};
 };
 
 }  // namespace starling::storage

@@ -195,6 +195,16 @@ Result<Engine::States> SqliteEngine::load_states() {
   return state_->states.load(state_->database);
 }
 
+Result<Engine::States> SqliteEngine::load_spare_states() {
+  if (state_->counter.has_lost_commits()) return load_states();  // fails: they may be newer than the rows
+  return state_->states.load_spare(state_->database);
+}
+
+LastWrite SqliteEngine::last_write() const {
+  if (!state_->counter.may_have_lost_vote()) return {};
+  return {.uncertain = {{Token{}, Token{UINT64_MAX}}}};
+}
+
 Result<> SqliteEngine::save_states(std::span<const StateRow> states) {
   return state_->states.save(state_->database, states);
 }

@@ -49,6 +49,8 @@ class SqliteEngine final : public Engine {
   Result<const BucketIndex*> buckets() const override;
 
   Result<States> load_states() override;
+  Result<States> load_spare_states() override;
+  LastWrite last_write() const override;
   Result<> save_states(std::span<const StateRow> states) override;
   Result<bool> save_hint(const Hint& hint) override;
   Result<> save_payload(const Hint& hint, BytesView payload) override;
