@@ -5,6 +5,7 @@
 #include "node/peer_book.hpp"
 #include "node/rooms.hpp"
 #include "storage/fork_records.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::node {
 
@@ -49,7 +50,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       actor_witness(tickets),
       events(roster, reaches.event_log(), rooms.wall, started),
       fenced(rooms.memory.fenced) {
-  book.open(std::move(ring));
+  book.open(std::move(ring), boot.record(storage::ring_chain_record));
   reaches.set_usage(rooms.disk.usage());
   reaches.set_settings(reported_settings(config));
 }
@@ -232,10 +233,13 @@ void Cluster::after_step(Instant now, port::Outbox& out) {
 void Cluster::handle_rollback(Instant now, port::Outbox& out) {
   const bool superseded = votes.take_superseded();
   if (superseded) rolled_back_ = renewed_ = false;
-  for (const bool exposed : {superseded, atomic.take_rollback(), voters.take_rollback()})
-    if (exposed && !actor_check.rolled_back()) actor_check.doubt_all(ring(), out);
-  if (!actor_check.rolled_back() || std::exchange(rolled_back_, true)) return;
-  if (!std::exchange(renewed_, true)) votes.renew(out);
+  const bool forgot_ring_vote = voters.take_rollback() || superseded;
+  if ((atomic.take_rollback() || forgot_ring_vote) && !actor_check.rolled_back()) actor_check.doubt_all(ring(), out);
+  if (!actor_check.rolled_back()) return;
+  // An unreadable last write explains missing rows, and the node still has its promises. With new incarnations, two
+  // such nodes of three could not admit each other.
+  if ((boot.uncertain.empty() || forgot_ring_vote) && !std::exchange(renewed_, true)) votes.renew(out);
+  if (std::exchange(rolled_back_, true)) return;
   votes.doubt_votes(out);
   const auto ours = ring().partitions_of(boot.node);
   recovering.add(ours, "was rolled back, according to its peers", tickets, out);

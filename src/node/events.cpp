@@ -151,7 +151,8 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   if (rooms.cluster && event.answer && is_write(*event.answer)) signal_write(*rooms.cluster, event.ticket, *event.answer);
   if (event.ticket.room == port::Room::node)
     rooms.on_node_stored(event.ticket, event.answer, now, out);
-  else if (event.ticket.room == port::Room::topology && event.ticket != topology::RingBook::save_ticket)
+  else if (event.ticket.room == port::Room::topology && event.ticket != topology::RingBook::save_ticket &&
+           event.ticket != topology::RingBook::chain_ticket)
     rooms.founding.on_stored(event.ticket, event.answer, now, out);
   else if (rooms.cluster)
     on_stored(*rooms.cluster, event.ticket, std::move(event.answer));
@@ -182,7 +183,9 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     if (merged->row_lost) cluster.reaches.on_row_lost(now, out);
   }
   switch (ticket.room) {
-    case port::Room::topology: return cluster.adoption.on_saved(cluster, answer, now, out);
+    case port::Room::topology:
+      if (ticket == topology::RingBook::save_ticket) cluster.adoption.on_saved(cluster, answer, now, out);
+      return;
     case port::Room::coordinator:
       return cluster.coordinator.on_storage(ticket.number, std::move(answer), cluster.view(now), out);
     case port::Room::replica:

@@ -55,8 +55,8 @@ void ClusterMessages::operator()(wire::ForwardWrite&& message) {
   cluster.coordinator.on_forward(from, std::move(message), cluster.serving(now), out);
 }
 
-void ClusterMessages::hear_of(BytesView ring) {
-  if (auto news = cluster.book.examine(from, ring, out)) cluster.adoption.take(cluster, *std::move(news), now, out);
+void ClusterMessages::hear_of(const wire::RingIs& message) {
+  if (auto news = cluster.book.examine(from, message, out)) cluster.adoption.take(cluster, *std::move(news), now, out);
 }
 
 void ClusterMessages::operator()(wire::JoinAsk&& message) {
@@ -68,7 +68,7 @@ void ClusterMessages::operator()(wire::JoinAsk&& message) {
 }
 
 void ClusterMessages::operator()(wire::JoinWelcome&& message) {
-  if (!message.ring.empty()) hear_of(message.ring);
+  if (!message.ring.empty()) hear_of(wire::RingIs::of(message.ring));
 }
 
 void ClusterMessages::operator()(wire::ChangeReport&& message) {

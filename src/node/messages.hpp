@@ -119,7 +119,7 @@ struct ClusterMessages : CommonMessages {
   }
   void operator()(wire::ActorCheckReply&& message) { cluster.actor_check.on_reply(from, message, cluster.ring(), out); }
   void operator()(wire::RingFetch&& message) { cluster.book.on_message(from, message, out); }
-  void operator()(wire::RingIs&& message) { hear_of(message.ring); }
+  void operator()(wire::RingIs&& message) { hear_of(message); }
   void operator()(wire::EpochReport&& message) {
     cluster.book.on_epoch_seen(from, message.epoch, now, out);
     cluster.epochs.on_message(from, message, cluster.ring(), out);
@@ -249,7 +249,7 @@ struct ClusterMessages : CommonMessages {
     if (rooms.life != Rooms::Life::confirming) cluster.votes.on_message(from, message, now, out);
   }
 
-  void hear_of(BytesView ring);
+  void hear_of(const wire::RingIs& message);
 };
 
 }  // namespace starling::node

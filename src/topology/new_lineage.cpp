@@ -124,7 +124,7 @@ void NewLineage::on_message(NodeId from, const wire::LineageAsk& ask, const port
   };
   if (!yields && ask.base > view.ring.epoch()) return out.send(from, wire::RingFetch{});
   if (!yields && ask.base < view.ring.epoch()) {
-    out.send(from, wire::RingIs{encode(view.ring)});
+    out.send(from, wire::RingIs::of(encode(view.ring)));
     return reply("already uses a newer ring: check the status and try again");
   }
   const auto next = ring::decode_ring(ask.ring);

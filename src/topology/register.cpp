@@ -84,7 +84,7 @@ wire::WitnessedVote Register::last_vote_of(NodeId peer) const {
 bool Register::voted_on(NodeId from, Epoch epoch, Instant now, port::Outbox& out) {
   if (!ring_) return false;
   if (epoch <= ring_->epoch())
-    out.send(from, wire::RingIs{encode(*ring_)});
+    out.send(from, wire::RingIs::of(encode(*ring_)));
   else if (epoch.value > ring_->epoch().value + 1)
     out.send(from, wire::RingFetch{});
   else if (admitted_ && !frozen_ && !acceptor_.in_doubt())

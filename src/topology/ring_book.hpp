@@ -6,6 +6,7 @@
 #include "port/event.hpp"
 #include "port/outbox.hpp"
 #include "ring/ring.hpp"
+#include "topology/ring_chain.hpp"
 
 namespace starling::topology {
 
@@ -15,11 +16,13 @@ namespace starling::topology {
 /// The same holds for a ring in *conflict* with ours: the two, or their ancestors, differ in one epoch.
 class RingBook {
  public:
-  /// The ticket of the book's only storage command; Founding numbers its own from 1.
+  /// The ticket under which the ring is saved; Founding numbers its own from 1.
   static constexpr port::Ticket save_ticket{port::Room::topology, 0};
+  /// Nobody waits for this one: a chain that was not saved is fetched again.
+  static constexpr port::Ticket chain_ticket{port::Room::topology, UINT64_MAX};
 
-  /// The first ring: as loaded at start, or as founded.
-  void open(ring::Ring ring);
+  /// The first ring: as loaded at start, or as founded. `saved_chain`: the record storage::ring_chain_record.
+  void open(ring::Ring ring, BytesView saved_chain = {});
   std::uint64_t hash() const { return hash_; }
   const ring::Ring* ring() const { return ring_ ? &*ring_ : nullptr; }
   Epoch epoch() const { return ring_ ? ring_->epoch() : Epoch{}; }
@@ -33,7 +36,8 @@ class RingBook {
   void on_message(NodeId from, const wire::RingFetch& fetch, port::Outbox& out) const;
   /// The ring, if it is a whole one of our cluster with a higher epoch, and none is being saved: what is
   /// missed then is heard of again.
-  std::optional<ring::Ring> examine(NodeId from, BytesView ring, port::Outbox& out);
+  /// A ring that is too far ahead to be compared with ours is fetched again with its chain, if the sender has one.
+  std::optional<ring::Ring> examine(NodeId from, const wire::RingIs& message, port::Outbox& out);
   bool is_news(const ring::Ring& ring) const;
   /// Saves it, to go by it then.
   void take(ring::Ring ring, port::Outbox& out);
@@ -50,6 +54,9 @@ class RingBook {
   static constexpr Duration retry = 500ms;
 
   void be_estranged(NodeId from, port::Outbox& out);
+  /// Compares a ring of our lineage with ours. Returns whether it may be adopted.
+  bool check_chain(NodeId from, const ring::Ring& ring, const wire::RingIs& message, port::Outbox& out);
+  void save_chain(port::Outbox& out) const;
 
   std::optional<ring::Ring> ring_;
   std::optional<ring::Ring> saving_;
@@ -59,6 +66,9 @@ class RingBook {
   std::set<NodeId> estranged_;
   std::set<NodeId> conflicts_;
   std::uint64_t hash_{};
+  RingChain chain_;
+  RingChain fetched_;       ///< the last that a peer has sent; it bridges the gap to a ring far ahead
+  bool asked_for_chain_{};  ///< to complete ours
 };
 
 }  // namespace starling::topology

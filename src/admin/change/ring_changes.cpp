@@ -58,7 +58,7 @@ void RingChanges::look(const port::View& view, port::Outbox& out) { conductor_.l
 void RingChanges::on_report(NodeId from, const wire::ChangeReport& report, const port::View& view, port::Outbox& out) {
   // A member waits for us, perhaps with partitions that were ours before.
   if (report.reply_wanted && roster_.ring().settled()) transfer_.forgo_grace();
-  if (report.epoch < roster_.book.epoch()) out.send(from, wire::RingIs{encode(roster_.ring())});
+  if (report.epoch < roster_.book.epoch()) out.send(from, wire::RingIs::of(encode(roster_.ring())));
   conductor_.on_report(from, report, situation(view), out);
 }
 

@@ -28,7 +28,7 @@ struct Fixture {
   /// Hands over a ring and says whether the book wants it saved.
   bool wants(const Bytes& ring) {
     out.clear();
-    if (auto news = book.examine(NodeId{2}, ring, out)) book.take(*std::move(news), out);
+    if (auto news = book.examine(NodeId{2}, {ring}, out)) book.take(*std::move(news), out);
     for (const auto& effect : out.effects())
       if (std::holds_alternative<port::Store>(effect)) return true;
     return false;
@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(Fixture, "a ring of a lineage that was begun apart is never go
     if (const auto* notice = std::get_if<port::Notice>(&effect))
       notices += notice->kind == port::NoticeKind::lineage_refused ? 1 : 0;
     if (const auto* send = std::get_if<port::SendMessage>(&effect))
-      told += send->message == wire::Message(wire::RingIs{encode(ours)}) ? 1 : 0;
+      told += send->message == wire::Message(wire::RingIs::of(encode(ours))) ? 1 : 0;
   }
   CHECK(told == 1);
   CHECK(notices == 1);
