@@ -24,6 +24,11 @@ std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId p
   return votes << voters_shift | (tally.choose(votes) ? chosen_flag : 0);
 }
 
+bool are_majority(std::uint32_t flags, const causal::Sibling& proposal, const Tally& tally, Epoch version) {
+  // Holding a copy is no vote, so only recorded voters count. Their bits mean nothing in another version's lists.
+  return (flags & chosen_flag) != 0 || (ballot_of(proposal).epoch == version && tally.choose(flags >> voters_shift));
+}
+
 bool shows_chosen(const causal::Object& row) {
   const causal::Sibling* top = top_sibling(row);
   return top == nullptr || (top->flags & chosen_flag) != 0;
@@ -120,9 +125,7 @@ bool Promises::prove_chosen(const Tally& tally, Epoch version) const {
   ensure(own_digest_.has_value(), "a proof rests on rows that were read");
   const causal::Sibling* top = top_sibling(joined_);
   if (settled_ || top == nullptr || row_lost_) return settled_;
-  // Holding a copy is no vote, so only recorded voters count. Their bits mean nothing in another version's lists.
-  const std::uint32_t flags = flags_of(top->dot);
-  return (flags & chosen_flag) != 0 || (ballot_of(*top).epoch == version && tally.choose(flags >> voters_shift));
+  return are_majority(flags_of(top->dot), *top, tally, version);
 }
 
 bool Promises::is_proposed_by(std::uint32_t voter) const {

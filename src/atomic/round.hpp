@@ -12,9 +12,13 @@
 
 namespace starling::atomic {
 
+class Tally;
+
 /// The flags of a stored proposal record durable votes for it: the proposer's, and that of the acceptor that stored
 /// this copy first. Repair and transfer may copy them, since they name the voters. Returns the flags for these two.
 std::uint32_t vote_flags(const ring::Ring& ring, PartitionId partition, NodeId proposer, NodeId acceptor);
+/// Returns whether the flags of all known copies of a proposal prove it chosen, in this version of the partition.
+bool are_majority(std::uint32_t flags, const causal::Sibling& proposal, const Tally& tally, Epoch version);
 /// Returns whether the row has no proposal, or records the votes of a majority for its highest.
 bool shows_chosen(const causal::Object& row);
 

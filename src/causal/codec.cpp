@@ -18,11 +18,13 @@ constexpr std::uint8_t kind_tombstone = 1;
 constexpr std::uint8_t kind_expiring_value = 2;  ///< has a deadline; written only after the upgrade is finished
 /// Added to a kind in place of compressed_flag, which releases before 0.5.0 would ignore. They refuse this.
 constexpr std::uint8_t kind_compressed = 4;
+/// Added to a kind if Sibling::replaces follows; written only after the upgrade to 0.7.0 is finished.
+constexpr std::uint8_t kind_replacing = 8;
 
 constexpr std::size_t dot_bytes_min = 8 + 1;
 constexpr std::size_t dot_bytes_max = 8 + 5;
 constexpr std::size_t sibling_bytes_min = dot_bytes_min + 1 + 3;
-constexpr std::size_t sibling_bytes_max = dot_bytes_max + 1 + 5 * varint_bytes_max;  ///< without its value
+constexpr std::size_t sibling_bytes_max = dot_bytes_max + 1 + 6 * varint_bytes_max;  ///< without its strings
 constexpr std::size_t dot_set_bytes_min = 8 + 2;
 
 /// A run of dots costs a few bytes here and up to 65,536 containers of a bitmap in memory. All the
@@ -135,18 +137,20 @@ Seen read_seen(ByteReader& in) {
 
 std::size_t bytes_max(const Object& object) {
   std::size_t bytes = 1 + bytes_max(object.context) + varint_bytes_max;
-  for (const Sibling& sibling : object.siblings) bytes += sibling_bytes_max + sibling.value.size();
+  for (const Sibling& sibling : object.siblings)
+    bytes += sibling_bytes_max + sibling.replaces.bytes().size() + sibling.value.size();
   return bytes;
 }
 
 void write(ByteWriter& out, const Sibling& sibling) {
   write(out, sibling.dot);
   const auto kind = sibling.tombstone ? kind_tombstone : sibling.expires != 0 ? kind_expiring_value : kind_value;
-  out.byte(is_compressed(sibling) ? kind | kind_compressed : kind);
+  out.byte(kind | (is_compressed(sibling) ? kind_compressed : 0) | (sibling.replaces.empty() ? 0 : kind_replacing));
   out.varint(sibling.flags & ~compressed_flag);
   out.varint(sibling.hlc);
   out.varint(sibling.request);
   if (kind == kind_expiring_value) out.varint(sibling.expires);
+  if (!sibling.replaces.empty()) out.sized_bytes(sibling.replaces.bytes());
   if (!sibling.tombstone) out.sized_bytes(sibling.value);
 }
 
@@ -160,16 +164,21 @@ void write(ByteWriter& out, const Object& object) {
 void read_head(ByteReader& in, Sibling& sibling) {
   sibling.dot = read_dot(in);
   const std::uint8_t form = in.byte();
-  const int kind = form & ~kind_compressed;
+  const int kind = form & ~(kind_compressed | kind_replacing);
   const std::uint64_t flags = in.varint();
   in.require(kind <= kind_expiring_value && flags <= UINT32_MAX && (flags & compressed_flag) == 0);
   sibling.tombstone = kind == kind_tombstone;
-  sibling.flags = static_cast<std::uint32_t>(flags) | (form != kind ? compressed_flag : 0);
+  sibling.flags = static_cast<std::uint32_t>(flags) | ((form & kind_compressed) != 0 ? compressed_flag : 0);
   sibling.hlc = in.varint();
   sibling.request = in.varint();
   if (kind == kind_expiring_value) {
     sibling.expires = in.varint();
     in.require(sibling.expires != 0);
+  }
+  if ((form & kind_replacing) != 0) {
+    const BytesView ids = in.sized_bytes();
+    in.require(!ids.empty() && WriteIds::is_valid(ids));
+    if (!in.failed()) sibling.replaces = WriteIds(ids);
   }
 }
 

@@ -35,11 +35,16 @@ Object strip(Object object, const Seen& seen) {
 
 namespace {
 
+/// A client's context covers the records that it has read, but a late attempt must still find them.
+bool replaces(const VersionVector& context, const Sibling& sibling) {
+  return context.covers(sibling.dot) && (!is_retry_record(sibling) || planted(Bug::retry_record_replaced));
+}
+
 /// Of both, sorted; each leaves those that the other's context covers and the other has not.
 std::vector<Sibling> join_siblings(Object& x, Object& y) {
-  const auto is_replaced = [&](const Sibling& ours) { return y.context.covers(ours.dot) && !y.find(ours.dot); };
+  const auto is_replaced = [&](const Sibling& ours) { return replaces(y.context, ours) && !y.find(ours.dot); };
   if (x.siblings.empty() || (x.siblings.size() == 1 && is_replaced(x.siblings.front()))) {  // as in most merges
-    std::erase_if(y.siblings, [&](const Sibling& theirs) { return x.context.covers(theirs.dot); });
+    std::erase_if(y.siblings, [&](const Sibling& theirs) { return replaces(x.context, theirs); });
     return std::move(y.siblings);
   }
   std::vector<Sibling> merged;
@@ -50,9 +55,13 @@ std::vector<Sibling> join_siblings(Object& x, Object& y) {
     const bool ours_first = theirs == y.siblings.end() || (ours != x.siblings.end() && ours->dot <= theirs->dot);
     const bool both = ours_first && theirs != y.siblings.end() && ours->dot == theirs->dot;
     Sibling& next = ours_first ? *ours++ : *theirs++;
-    if (both) ++theirs;
+    if (both) {
+      next.flags |= theirs->flags & write_replaced_flag;
+      if (next.replaces.empty()) next.replaces = std::move(theirs->replaces);  // a backup or a link leaves them out
+      ++theirs;
+    }
     const VersionVector& other = ours_first ? y.context : x.context;
-    if (both || !other.covers(next.dot)) merged.push_back(std::move(next));
+    if (both || !replaces(other, next)) merged.push_back(std::move(next));
   }
   return merged;
 }
@@ -65,11 +74,7 @@ Object join(Object x, Object y) {
 }
 
 void join_into(Object& x, Object&& y) {
-  RetryRecords records;
-  records.note(x);
-  records.note(y);
   x.siblings = join_siblings(x, y);
-  records.apply_to(x);
   if (planted(Bug::smaller_sibling_dropped) && !x.siblings.empty())
     x.siblings.erase(x.siblings.begin(), x.siblings.end() - 1);
   if (x.context.entries().size() < y.context.entries().size()) std::swap(x.context, y.context);  // the longer has room
@@ -77,15 +82,12 @@ void join_into(Object& x, Object&& y) {
 }
 
 Object put(Object object, const VersionVector& client_context, Sibling sibling) {
-  RetryRecords records;
-  records.note(object);
   if (!planted(Bug::overwritten_kept))
-    std::erase_if(object.siblings, [&](const Sibling& old) { return client_context.covers(old.dot); });
+    std::erase_if(object.siblings, [&](const Sibling& old) { return replaces(client_context, old); });
   object.context.join(client_context);
   ensure(!object.context.covers(sibling.dot), "a put needs a dot that nobody has seen");
   object.context.advance(sibling.dot);
   object.siblings.insert(std::ranges::upper_bound(object.siblings, sibling.dot, {}, &Sibling::dot), std::move(sibling));
-  records.apply_to(object);
   return object;
 }
 

@@ -6,6 +6,7 @@
 #include "base/bytes.hpp"
 #include "causal/seen.hpp"
 #include "causal/version_vector.hpp"
+#include "causal/write_ids.hpp"
 
 namespace starling::causal {
 
@@ -13,11 +14,12 @@ namespace starling::causal {
 struct Sibling {
   Dot dot;
   bool tombstone{};
-  std::uint32_t flags{};    ///< see {compressed,parts,retry,retry_record,visibility}.hpp and atomic/round.hpp
+  std::uint32_t flags{};    ///< see {attempts,compressed,parts,retry*,visibility}.hpp and atomic/round.hpp
   std::uint64_t hlc{};      ///< hybrid logical clock of the write, ms << 16 | logical; for humans and last-write-wins
   std::uint64_t request{};  ///< the client's request id, 0 for none: a retry finds its own write by it
   Bytes value;              ///< empty for a tombstone
   std::uint64_t expires{};  ///< the deadline in ms since 1970; 0: never
+  WriteIds replaces{};      ///< the writes whose values or touches it has replaced (attempts.hpp)
 
   friend bool operator==(const Sibling&, const Sibling&) = default;
 };
@@ -46,7 +48,7 @@ Object strip(Object object, const Seen& seen);
 
 /// Both states of one key, filled, become one: associative, commutative, idempotent, inflationary.
 /// A sibling stays if both have it, or if the other has not covered its dot. Values are moved
-/// along, never copied. Retry records have rules of their own (retry_record.hpp).
+/// along, never copied. No context covers a retry record, and no join loses a mark (retry_record.hpp).
 Object join(Object x, Object y);
 /// Does the same in place.
 void join_into(Object& x, Object&& y);

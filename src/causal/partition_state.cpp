@@ -12,11 +12,11 @@
 namespace starling::causal {
 namespace {
 
-/// Returns a number that grows whenever a join adds or marks a retry record.
+/// Returns a number that grows whenever a join adds a retry record or a mark.
 std::size_t record_progress(const Object& object) {
   std::size_t progress = 0;
   for (const Sibling& sibling : object.siblings)
-    if (is_retry_record(sibling)) progress += (sibling.flags & write_replaced_flag) != 0 ? 2 : 1;
+    progress += (is_retry_record(sibling) ? 1 : 0) + ((sibling.flags & write_replaced_flag) != 0 ? 1 : 0);
   return progress;
 }
 
@@ -99,7 +99,7 @@ MergeOutcome apply_merge(PartitionState& state, Object stored, Object incoming) 
   const std::size_t before = stored.siblings.size();
   const std::size_t records_before = record_progress(stored);
   join_into(stored, std::move(incoming));
-  // Without news only retry records can have come.
+  // Without news only retry records and marks can have come.
   const bool changed = news || stored.siblings.size() != before || record_progress(stored) != records_before;
   return {.filled = std::move(stored), .changed = changed, .learned = learned};
 }

@@ -22,7 +22,7 @@ std::size_t end_of_part(const std::vector<Sibling>& siblings, std::size_t from, 
   std::size_t bytes = 0;
   std::size_t end = from;
   for (; end < siblings.size(); ++end) {
-    bytes += value_size(siblings[end]) + bytes_beside_value;
+    bytes += value_size(siblings[end]) + siblings[end].replaces.bytes().size() + bytes_beside_value;
     if (bytes > bytes_max && end > from) break;
   }
   return end;

@@ -6,6 +6,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/planted.hpp"
+#include "causal/attempts.hpp"
 #include "causal/retry.hpp"
 
 namespace starling::causal {
@@ -33,11 +34,19 @@ bool touches(const Sibling& sibling, Dot value) {
 
 std::uint64_t later_deadline(std::uint64_t a, std::uint64_t b) { return a == 0 || b == 0 ? 0 : std::max(a, b); }
 
-/// Extends `touched` by the deadlines of the value's touch records.
-void add_touches(const Object& object, const Sibling& value, std::optional<std::uint64_t>& touched) {
-  for (const Sibling& sibling : object.siblings)
-    if (touches(sibling, value.dot)) touched = later_deadline(touched.value_or(sibling.expires), sibling.expires);
-}
+/// The latest deadline of a value's touch records. Superseded ones count only if there is no other.
+struct Touches {
+  std::optional<std::uint64_t> current, superseded;
+
+  void add_those_of(const Object& object, const Sibling& value) {
+    for (const Sibling& sibling : object.siblings) {
+      if (!touches(sibling, value.dot)) continue;
+      auto& deadline = is_superseded(object, sibling) ? superseded : current;
+      deadline = later_deadline(deadline.value_or(sibling.expires), sibling.expires);
+    }
+  }
+  std::uint64_t deadline_or(std::uint64_t written) const { return current.value_or(superseded.value_or(written)); }
+};
 
 /// Tombstones never compete: reaping one would uncover its losers.
 bool competes(const Sibling& sibling, bool latest_bucket) {
@@ -47,15 +56,29 @@ bool competes(const Sibling& sibling, bool latest_bucket) {
 
 bool is_later(const Sibling& a, const Sibling& b) { return std::tie(a.hlc, a.dot) > std::tie(b.hlc, b.dot); }
 
-const Sibling* winner_of(const Object& object, bool latest_bucket) {
-  // Dots break ties, so all replicas pick the same winner. Expired values compete too, or a loser would reappear.
-  const Sibling* winner = nullptr;
-  for (const Sibling& sibling : object.siblings)
-    if (competes(sibling, latest_bucket) &&
-        (winner == nullptr || is_later(sibling, *winner) != planted(Bug::earlier_overwrite_wins)))
-      winner = &sibling;
-  return winner;
-}
+/// Decides which values of an object have lost: to a later overwrite, or as attempts of a replaced write.
+class Contest {
+ public:
+  Contest(const Object& object, bool latest_bucket) : hidden_(hidden_attempts(object)), latest_bucket_(latest_bucket) {
+    // Dots break ties, so all replicas pick the same winner. Expired values compete too, or a loser would reappear.
+    for (const Sibling& sibling : object.siblings)
+      if (competes(sibling, latest_bucket) && !is_hidden(sibling) &&
+          (winner_ == nullptr || is_later(sibling, *winner_) != planted(Bug::earlier_overwrite_wins)))
+        winner_ = &sibling;
+  }
+
+  const Sibling* winner() const { return winner_; }
+  bool has_lost(const Sibling& value) const {
+    return is_hidden(value) || (competes(value, latest_bucket_) && winner_ != &value);
+  }
+
+ private:
+  bool is_hidden(const Sibling& value) const { return std::ranges::binary_search(hidden_, value.dot); }
+
+  std::vector<Dot> hidden_;
+  bool latest_bucket_;
+  const Sibling* winner_{};
+};
 
 /// Unlike std::erase_if, lets the predicate look at the unchanged object.
 template <class Predicate>
@@ -70,18 +93,18 @@ void remove_siblings(Object& object, Predicate predicate) {
 }  // namespace
 
 std::uint64_t deadline_of(const Object& object, const Sibling& value) {
-  std::optional<std::uint64_t> touched;
-  add_touches(object, value, touched);
+  Touches touched;
+  touched.add_those_of(object, value);
   std::uint64_t written = value.expires;
-  if (!names_single_write(value.request)) return touched.value_or(written);
+  if (!names_single_write(value.request)) return touched.deadline_or(written);
   // The attempts of a write share one deadline, because all are dropped once one is removed.
   for (const Sibling& other : object.siblings) {
     if (other.request != value.request || other.dot == value.dot || !is_value(other)) continue;
-    add_touches(object, other, touched);
+    touched.add_those_of(object, other);
     const bool longest = written == 0 || other.expires == 0 || planted(Bug::late_deadline_counts);
     written = longest ? later_deadline(written, other.expires) : std::min(written, other.expires);
   }
-  return touched.value_or(written);
+  return touched.deadline_or(written);
 }
 
 bool has_expired(const Object& object, const Sibling& value, std::uint64_t now) {
@@ -90,14 +113,15 @@ bool has_expired(const Object& object, const Sibling& value, std::uint64_t now) 
 }
 
 bool has_lost(const Object& object, const Sibling& value, bool latest_bucket) {
-  return competes(value, latest_bucket) && winner_of(object, latest_bucket) != &value;
+  return Contest(object, latest_bucket).has_lost(value);
 }
 
 std::vector<Visible> visible(const Object& object, std::uint64_t now, bool latest_bucket) {
   std::vector<Visible> shown;
+  const Contest contest(object, latest_bucket);
   for (std::size_t index = 0; index < object.siblings.size(); ++index) {
     const Sibling& sibling = object.siblings[index];
-    if (!is_value(sibling) || (has_lost(object, sibling, latest_bucket) && !planted(Bug::loser_shown))) continue;
+    if (!is_value(sibling) || (contest.has_lost(sibling) && !planted(Bug::loser_shown))) continue;
     if (has_expired(object, sibling, now) && !planted(Bug::expired_shown)) continue;
     const std::uint64_t deadline = deadline_of(object, sibling);
     const auto duplicate = std::ranges::find_if(
@@ -122,7 +146,7 @@ std::uint64_t next_expiry(const Object& object) {
 
 bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket) {
   const std::size_t before = filled.siblings.size();
-  const Sibling* winner = winner_of(filled, latest_bucket);
+  const Sibling* winner = Contest(filled, latest_bucket).winner();
   // Removal must not change what a reader sees, so the values that an expired winner hides go with it.
   const bool losers_go = winner != nullptr && has_expired(filled, *winner, now) && !planted(Bug::loser_uncovered);
   remove_siblings(filled, [&](const Sibling& sibling) {
@@ -157,13 +181,6 @@ bool limits_a_value(const Object& object, const Sibling& touch) {
     if (!is_value(value)) return false;
     const std::uint64_t deadline = deadline_of(object, value);
     return later_deadline(deadline, deadline_of(without, value)) != deadline;
-  });
-}
-
-bool alone_touches_a_value(const Object& object, const Sibling& touch) {
-  return std::ranges::any_of(object.siblings, [&](const Sibling& value) {
-    const auto is_rival = [&](const Sibling& one) { return one.request != touch.request && touches(one, value.dot); };
-    return is_value(value) && touches(touch, value.dot) && std::ranges::none_of(object.siblings, is_rival);
   });
 }
 

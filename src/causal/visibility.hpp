@@ -30,7 +30,7 @@ inline bool is_value(const Sibling& sibling) { return !sibling.tombstone && !is_
 /// one write, so that a late attempt does not extend it.
 std::uint64_t deadline_of(const Object& object, const Sibling& value);
 bool has_expired(const Object& object, const Sibling& value, std::uint64_t now);
-/// Returns whether a concurrent overwrite hides the value.
+/// Returns whether a concurrent overwrite hides the value, or it is a hidden attempt (attempts.hpp).
 bool has_lost(const Object& object, const Sibling& value, bool latest_bucket);
 
 struct Visible {
@@ -52,8 +52,6 @@ Bytes touch_targets(const Object& object, std::uint64_t now);
 Bytes renamed_targets(const Sibling& touch, const std::map<Dot, Dot>& dots);
 /// Returns whether some value would live longer without this touch record of the object.
 bool limits_a_value(const Object& object, const Sibling& touch);
-/// Returns whether the sibling is a touch record, and some value of the object has been touched by no other write.
-bool alone_touches_a_value(const Object& object, const Sibling& touch);
 /// Removes the touch records whose values are all gone, or touched again by the sibling `newest`.
 void remove_obsolete_touches(Object& filled, Dot newest = {});
 

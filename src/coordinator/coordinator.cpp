@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/request_name.hpp"
+#include "causal/attempts.hpp"
 #include "causal/visibility.hpp"
 #include "coordinator/levels.hpp"
 #include "coordinator/state.hpp"
@@ -105,6 +106,8 @@ void Coordinator::on_client(port::ClientToken client, port::PutRequest&& request
               .retry_age_ms = request.retry_age_ms,
               .delay_ms = request.delay_ms,
               .ttl_used_ms = request.age_by_clocks ? 0 : request.retry_age_ms.value_or(0)};
+  if (request.rereads && !write.tombstone && names_single_write(write.client_request))
+    write.flags |= causal::reread_flag;
   state_->compress_new(write, write.key, request.compress, view);
   const auto start = [&](Request&& begun) {
     state_->requests.start(std::move(begun), bytes, *deadline, view, out, request.trace);
@@ -241,8 +244,8 @@ void Coordinator::on_forward(NodeId from, wire::ForwardWrite request, const View
               .client_request = request.client_request,
               .hlc = request.hlc,
               .sloppy = request.sloppy,
-              .flags = request.flags &
-                       (causal::overwrite_flag | causal::keep_flag | causal::touch_flag | causal::compressed_flag),
+              .flags = request.flags & (causal::overwrite_flag | causal::keep_flag | causal::touch_flag |
+                                        causal::compressed_flag | causal::reread_flag),
               .expires = request.expires,
               .confirm_by = request.confirm_by,
               .base = std::move(request.base),

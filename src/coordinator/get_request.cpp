@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "base/planted.hpp"
+#include "causal/attempts.hpp"
 #include "causal/compressed.hpp"
-#include "causal/context_token.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
 #include "coordinator/hybrid_clock.hpp"
+#include "coordinator/reachability.hpp"
 
 namespace starling::coordinator {
 
@@ -17,7 +18,7 @@ Progress GetRequest::finish(Result<causal::Object>&& outcome, Step& step) {
     return Progress::finished;
   }
   causal::Object shown = causal::first_part(std::move(*outcome), shown_bytes_max);
-  Bytes context = causal::seal_context(step.signing_secret(), read_.key().token, shown.context);
+  Bytes context = seal_context(read_.key().token, shown, step);
   if (planted(Bug::not_found_without_context) && !shown.live()) context.clear();
   if (reply_ == Reply::state) {
     if (auto valid = decompress_row(shown); !valid) {
@@ -82,6 +83,7 @@ Result<Shown> show_values(causal::Object& object, const ring::Key& key, const Vi
 }
 
 port::BackupReply::Item backup_item(Bytes key, causal::Object object) {
+  object = causal::without_attempts(std::move(object));
   const auto live = static_cast<std::uint32_t>(std::ranges::count_if(object.siblings, causal::is_value));
   return {std::move(key), causal::encode_in_parts(std::move(object)), live};
 }

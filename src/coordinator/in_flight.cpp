@@ -143,15 +143,15 @@ void InFlight::follow(Work& work, std::size_t first, const Step& step) {
                               std::string(name_of(failure->error.code))};
 }
 
-void InFlight::read_ahead(const View& view, port::Outbox& out) {
-  for (const std::uint64_t id : pages_ahead_.take_due()) {
-    const PagesAhead* ahead = pages_ahead_.find(id);
-    if (ahead == nullptr) continue;
-    if (ahead->is_done)
-      react(ahead->waiter, view, out, [](auto&, Step&) { return Progress::next_stage; });
-    else
-      start(ReadAhead(*ahead), 0, ahead->deadline, view, out);
-  }
+void InFlight::serve_parts(const View& view, port::Outbox& out) {
+  for (auto& [part, deadline] : std::exchange(new_parts_, {})) start(std::move(part), 0, deadline, view, out);
+  for (const std::uint64_t number : std::exchange(ended_parts_, {}))
+    react(number, view, out, [](auto& request, Step& step) {
+      if constexpr (requires { request.on_part_done(step); })
+        return request.on_part_done(step);
+      else
+        return Progress::waiting;
+    });
 }
 
 void InFlight::let_listen(Work& work) {

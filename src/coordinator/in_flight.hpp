@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "base/random.hpp"
 #include "base/slot_table.hpp"
@@ -26,8 +27,9 @@
 
 namespace starling::coordinator {
 
-using Request = std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest,
-                             BucketsRequest, QueryRequest, ChangesRequest, CollectionsRequest, ReadAhead, StatesRequest>;
+using Request =
+    std::variant<GetRequest, PutRequest, InformedWrite, ForwardedWrite, JoinRequest, ScanRequest, BucketsRequest,
+                 QueryRequest, ChangesRequest, CollectionsRequest, ReadAhead, DisputedRead, StatesRequest>;
 
 /// The requests under way: finds the one that an event is for, lets it react, and takes it away
 /// once it is done. Sees to it that each is woken when it wants to be and answers by its
@@ -84,7 +86,12 @@ class InFlight {
 
   /// Serves Step::wait_at().
   void wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting);
-  PagesAheadTable& pages_ahead() { return pages_ahead_; }
+  /// A request can have *parts*, which run as requests of their own. These two take effect after the present reaction:
+  /// one starts a part, and one calls on_part_done() of the request with that number.
+  void start_part(Request&& part, Instant deadline) { new_parts_.emplace_back(std::move(part), deadline); }
+  void end_part(std::uint64_t request) { ended_parts_.push_back(request); }
+  PartStates<PagesAhead>& pages_ahead() { return pages_ahead_; }
+  PartStates<Disputes::State>& disputes() { return disputes_; }
 
   /// For what a request wants to know before it is started.
   Step step_at(Instant deadline, const View& view, port::Outbox& out, std::uint64_t number = 0);
@@ -132,7 +139,7 @@ class InFlight {
       progress = std::visit([&](auto& request) { return reaction(request, step); }, work->request);
     if (work->trace || work->hedged) follow(*work, before, step);
     settle(*work, progress, step);
-    if (pages_ahead_.has_due()) read_ahead(view, out);
+    if (!new_parts_.empty() || !ended_parts_.empty()) serve_parts(view, out);
     arm_timer(out);
   }
   void begin(std::uint64_t number, const View& view, port::Outbox& out, bool traced);
@@ -140,7 +147,7 @@ class InFlight {
   /// Looks at the effects that a reaction has added.
   void follow(Work& work, std::size_t first, const Step& step);
   Request hedge(Work& work, ForwardedWrite& first, const Step& step) const;
-  void read_ahead(const View& view, port::Outbox& out);
+  void serve_parts(const View& view, port::Outbox& out);
   void let_listen(Work& work);
   Progress begin_next_stage(Work& work, Step& step);
   void wake(std::uint64_t number, const View& view, port::Outbox& out);
@@ -152,7 +159,10 @@ class InFlight {
   ReadLatency read_latency_;
   ReplicaLatencies replica_latencies_;
   std::map<NodeId, LastAck> last_acks_;
-  PagesAheadTable pages_ahead_;  ///< outlives the scans
+  PartStates<PagesAhead> pages_ahead_;  ///< these two outlive the requests
+  PartStates<Disputes::State> disputes_;
+  std::vector<std::pair<Request, Instant>> new_parts_;
+  std::vector<std::uint64_t> ended_parts_;
   SlotTable<Work> works_;
   std::size_t bytes_{};  ///< of those that are waited for
   std::size_t listening_{};

@@ -4,6 +4,7 @@
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "causal/attempts.hpp"
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
 #include "causal/retry.hpp"
@@ -146,7 +147,10 @@ Progress InformedWrite::decide(Deletion, const causal::Object& current, Step& st
   };
   const bool is_retry =
       write_.client_request != 0 && current.live() && std::ranges::any_of(current.siblings, is_first_attempt);
-  cover(is_retry ? causal::VersionVector() : current.context, step);
+  if (is_retry)
+    cover({}, {}, step);
+  else
+    cover(current, {}, step);
   // Nothing else would show a later attempt that this one has run: its tombstone is soon reaped, if there is one.
   write_.recorded |= write_id_ != 0 && causal::count_retry_records(current) < optional_records_max;
   write_.repeat = !current.live() && write_.recorded && can_record_retry(write_.partition, step.view, step.self);
@@ -160,9 +164,9 @@ Progress InformedWrite::decide(const SavedValue& saved, const causal::Object& cu
   if (planted(Bug::deadline_not_restored)) write_.expires = 0;
   if (saved.as_sibling) return write_if(current.find(saved.dot) == nullptr, step);
   // Covering the saved dots keeps a later join of the same state from adding each value a second time.
-  causal::VersionVector replaced = current.context;
+  causal::VersionVector replaced;
   for (const causal::Dot dot : saved.dots) replaced.advance(dot);
-  cover(replaced, step);
+  cover(current, std::move(replaced), step);
   return write_if(live_dots(current) != saved.dots, step);
 }
 
@@ -192,8 +196,7 @@ Progress InformedWrite::decide(const SavedState& saved, const causal::Object& cu
 Progress InformedWrite::decide(Overwrite, const causal::Object& current, Step& step) {
   auto replaced = open_context(write_.key.token, write_.context, step);
   if (!replaced) return give_up(std::move(replaced.error()), step);
-  replaced->join(current.context);
-  cover(*replaced, step);
+  cover(current, *std::move(replaced), step);
   return write_if(true, step);
 }
 
@@ -229,8 +232,10 @@ Progress InformedWrite::decide(RepeatOnly, const causal::Object&, Step& step) {
   return give_up({ErrorCode::not_found, "no attempt of the write has been applied"}, step);
 }
 
-void InformedWrite::cover(const causal::VersionVector& replaced, const Step& step) {
-  write_.context = causal::seal_context(step.signing_secret(), write_.key.token, replaced);
+void InformedWrite::cover(const causal::Object& read, causal::VersionVector further, const Step& step) {
+  further.join(read.context);
+  const causal::WriteIds ids = names_replaced(step) ? causal::value_ids(read) : causal::WriteIds();
+  write_.context = causal::seal_context(step.signing_secret(), write_.key.token, further, ids);
 }
 
 Progress InformedWrite::write_if(bool changes, Step& step) {

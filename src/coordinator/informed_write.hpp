@@ -97,7 +97,8 @@ class InformedWrite {
   Progress decide(Expiry expiry, causal::Object& current, Step& step);
   Progress decide(PlainPut, const causal::Object&, Step& step) { return write_if(true, step); }
   Progress decide(RepeatOnly, const causal::Object& current, Step& step);
-  void cover(const causal::VersionVector& replaced, const Step& step);
+  /// Has the write replace what was read, and further dots.
+  void cover(const causal::Object& read, causal::VersionVector further, const Step& step);
   /// Continues with the write, or answers that there is nothing to write.
   Progress write_if(bool changes, Step& step);
   Progress join(const causal::Object& state, Step& step);

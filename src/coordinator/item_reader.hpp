@@ -1,7 +1,9 @@
 #pragma once
 
+#include <optional>
 #include <vector>
 
+#include "coordinator/disputes.hpp"
 #include "coordinator/page_reader.hpp"
 
 namespace starling::coordinator {
@@ -10,15 +12,10 @@ namespace starling::coordinator {
 /// repairs the rows that differ.
 ///
 /// Outlines must never be stored. So if those of a collection differ, a further round reads and repairs the items.
-///
-/// Atomic items are read from a majority. Where its rows differ, a replica with the highest proposal is asked for a
-/// linearizable read. After that, no proposal in these rows can be chosen any more, so a watch may cover their dots.
 class ItemReader : public PageReader {
  public:
   Progress begin(Step& step);
-  using PageReader::on_message;
-  Progress on_message(NodeId from, wire::AtomicOutcome read, Step& step);
-  Progress on_peer_lost(NodeId peer, Step& step);
+  Progress on_part_done(Step& step);
 
  protected:
   ItemReader(port::QuorumLevel level, std::uint32_t limit, const Step& step)
@@ -41,21 +38,13 @@ class ItemReader : public PageReader {
   virtual Progress read_next(Step& step) = 0;
   virtual Progress on_items(storage::ScanAnswer joined, Step& step) = 0;
 
-  /// An atomic item on which the pages differ.
-  struct Dispute {
-    std::size_t row{};  ///< in `joined_`
-    NodeId reader;
-  };
-
-  Progress on_registers(std::vector<storage::ScanAnswer> pages, Step& step);
-  Progress settle_next(Step& step);
   void repair(const ring::Key& key, const std::vector<storage::ScanAnswer>& pages, Step& step) const;
 
   std::uint32_t rows_per_round_;
   std::vector<Bytes> unrepaired_;      ///< the sort keys for that further round
   storage::ScanAnswer joined_;         ///< waits for it
   std::vector<causal::Dot> unshared_;  ///< ascending; see add_unshared()
-  std::vector<Dispute> disputes_;      ///< the last is the first row, and is being read
+  std::optional<Disputes> disputes_;
 };
 
 }  // namespace starling::coordinator

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "atomic/register.hpp"
+#include "atomic/step.hpp"
 #include "base/ensure.hpp"
-#include "causal/context_token.hpp"
 #include "causal/parts.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/own_zone.hpp"
@@ -46,7 +46,8 @@ Result<port::ScanReply::Item> show_register(const storage::ScannedRow& row, bool
 }  // namespace
 
 Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step, std::span<const NodeId> preferred) {
-  auto replicas = ReplicaSet::of_reads(step, scan.partition);
+  auto replicas = ReplicaSet::of_reads(
+      step, scan.partition, ring::is_register(ring::classify(scan.items ? scan.items->range.collection : scan.prefix)));
   if (round_ && scan.items && !scan.items->names.empty())  // the replicas of the last round have named these items
     replicas.put_last([this](NodeId node) {
       const auto place = round_->asking.replicas().place_of(node);
@@ -87,11 +88,14 @@ Progress PageReader::ask_to_confirm(Step& step) {
   return ask_more(step);
 }
 
-NodeId PageReader::last_peer(const Step& step) const {
-  NodeId last;
-  for (const std::uint32_t place : round_->places)
-    if (const NodeId node = round_->asking.replicas()[place]; node != step.self) last = node;
-  return last;
+std::vector<NodeId> PageReader::answered() const {
+  std::vector<NodeId> nodes;
+  for (const std::uint32_t place : round_->places) nodes.push_back(round_->asking.replicas()[place]);
+  return nodes;
+}
+
+Progress PageReader::on_unsettled(Error error, Step& step) {
+  return atomic::is_transient(error.code) ? retry_later(step) : give_up(std::move(error), step);
 }
 
 Progress PageReader::retry_later(Step& step) {
@@ -232,24 +236,12 @@ Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only
   if (!shown) return std::unexpected(std::move(shown.error()));
   const bool deleted = shown->values.empty();
   if (names_only) shown->values.clear();
-  return port::ScanReply::Item{
-      .key = Bytes(row.key.key()),
-      .values = std::move(shown->values),
-      .context = signs ? causal::seal_context(step.signing_secret(), row.key.token, row.object.context) : Bytes(),
-      .ttls_ms = shown->ttls_ms(step.view.time),
-      .deadlines = std::move(shown->deadlines),
-      .deleted = deleted};
-}
-
-void set_chosen(causal::Object& row, wire::AtomicResult state) {
-  row.siblings.clear();
-  if (!state.found()) return;
-  row.siblings.push_back(
-      atomic::to_sibling({.version = state.version,
-                          .value = std::move(state.value),
-                          .expires = state.expires,
-                          .receipts = format::decode_receipts(state.receipts).value_or(format::Receipts()),
-                          .type = state.type}));
+  return port::ScanReply::Item{.key = Bytes(row.key.key()),
+                               .values = std::move(shown->values),
+                               .context = signs ? seal_context(row.key.token, row.object, step) : Bytes(),
+                               .ttls_ms = shown->ttls_ms(step.view.time),
+                               .deadlines = std::move(shown->deadlines),
+                               .deleted = deleted};
 }
 
 Progress fail_page(port::ClientToken client, Error error, Step& step) {

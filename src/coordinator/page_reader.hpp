@@ -52,8 +52,10 @@ class PageReader {
   Progress retry_later(Step& step);
   const Round& round() const { return *round_; }
   port::QuorumLevel level() const { return level_; }
-  /// Returns the last other node that has answered the round, or none.
-  NodeId last_peer(const Step& step) const;
+  /// Returns the replicas that have answered the round, in the order of their pages.
+  std::vector<NodeId> answered() const;
+  /// Takes the error of Disputes::take_page().
+  Progress on_unsettled(Error error, Step& step);
   /// Ends the request, because too few replicas answer.
   virtual Progress give_up(Error error, Step& step) = 0;
 
@@ -92,9 +94,6 @@ struct PageBudget {
 /// Returns a joined row as a client sees it, marked as `deleted` if no value is visible. Takes the values out of it.
 /// Without `signs`, a plain key gets no context.
 Result<port::ScanReply::Item> show_row(storage::ScannedRow& row, bool names_only, const Step& step, bool signs = true);
-
-/// Replaces the proposals in a register's row by the result of a linearizable read. It must not be stored.
-void set_chosen(causal::Object& row, wire::AtomicResult state);
 
 /// Answers a request that has nothing to show.
 Progress fail_page(port::ClientToken client, Error error, Step& step);

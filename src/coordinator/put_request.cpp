@@ -86,6 +86,9 @@ Progress PutRequest::begin(Step& step) {
                           .expires = write_.expires};
   if (!write_.context.empty() && !causal::reads_first(write_.flags) && all_bind_requests(set_->replicas, step))
     causal::bind_request(sibling, write_.context);
+  request_ = sibling.request;
+  const bool names = names_replaced(step);
+  if (names) sibling.replaces = causal::ids_in_context(write_.context);
   // A touch reports the values that it found, however short their new life is.
   const std::uint64_t now = causal::is_touch(sibling) ? 0 : step.view.time.earliest.unix_ms;
   hinted_ = unreachable(reachable);
@@ -100,7 +103,8 @@ Progress PutRequest::begin(Step& step) {
                                              .now = now,
                                              .base = std::move(write_.base),
                                              .recorded = write_.recorded,
-                                             .repeat = write_.repeat});
+                                             .repeat = write_.repeat,
+                                             .names_replaced = names});
   return Progress::waiting;
 }
 

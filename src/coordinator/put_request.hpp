@@ -85,6 +85,7 @@ class PutRequest {
   ExpiredSiblings expired_;
   std::optional<Instant> answer_by_;  ///< while a done write waits for `expired_` to be confirmed
   std::optional<causal::Dot> dot_;  ///< once committed, if the replicated state has it
+  std::uint64_t request_{};         ///< as stored
   causal::VersionVector context_;  ///< of the result
 };
 

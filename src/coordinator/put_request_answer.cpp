@@ -9,6 +9,7 @@
 #include "causal/context_token.hpp"
 #include "causal/visibility.hpp"
 #include "coordinator/put_request.hpp"
+#include "coordinator/reachability.hpp"
 
 namespace starling::coordinator {
 
@@ -56,12 +57,15 @@ void PutRequest::answer_done(Step& step) {
   // With siblings that the client has not read the context would cover them, and its next put erase them.
   const bool keeps_others = (write_.flags & causal::touch_flag) != 0 || !dot_;
   const bool all_read = (siblings_ == (write_.tombstone ? 0 : 1) && !keeps_others) || planted(Bug::context_over_unread);
-  answer(requester_,
-         {.siblings = siblings_,
-          .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_) : Bytes{},
-          .acked = holders(),
-          .stand_ins = stand_ins_ ? stand_ins_->keepers() : std::vector<NodeId>{}},
-         step.out);
+  causal::WriteIds written;
+  if (names_replaced(step) && !write_.tombstone) written.add(request_);
+  answer(
+      requester_,
+      {.siblings = siblings_,
+       .context = all_read ? causal::seal_context(step.signing_secret(), write_.key.token, context_, written) : Bytes{},
+       .acked = holders(),
+       .stand_ins = stand_ins_ ? stand_ins_->keepers() : std::vector<NodeId>{}},
+      step.out);
   answered_ = true;
 }
 

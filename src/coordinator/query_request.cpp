@@ -5,6 +5,7 @@
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
 #include "causal/context_token.hpp"
+#include "coordinator/reachability.hpp"
 
 namespace starling::coordinator {
 
@@ -60,7 +61,9 @@ bool QueryRequest::take_packed(storage::ScanAnswer& page, const Step& step) {
   if (items.size() > budget_.rows || (items.size() < budget_.rows && !page.complete_to.bytes.empty())) return false;
   std::vector<Token> tokens(items.size());
   for (std::size_t i = 0; i < tokens.size(); ++i) tokens[i] = items[i].token;
-  page.packed->contexts = causal::seal_contexts(step.signing_secret(), tokens, page.absent.context);
+  std::vector<std::uint64_t> requests(names_replaced(step) ? items.size() : 0);
+  for (std::size_t i = 0; i < requests.size(); ++i) requests[i] = items[i].request;
+  page.packed->contexts = causal::seal_contexts(step.signing_secret(), tokens, page.absent.context, requests);
   if (items.payload_bytes() + items.contexts.size() > budget_.bytes) return false;
   reply_.packed = std::move(page.packed);
   reached_ = page.complete_to.key();

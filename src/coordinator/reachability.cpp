@@ -6,6 +6,9 @@
 
 #include <algorithm>
 
+#include "base/planted.hpp"
+#include "causal/attempts.hpp"
+
 namespace starling::coordinator {
 
 std::uint32_t reachable_places(const ReplicaSet& replicas, const Step& step) {
@@ -37,6 +40,15 @@ Result<causal::VersionVector> open_context(Token key, BytesView context, const S
       2 * std::ranges::count_if(ring.members(), is_reachable) > std::ssize(ring.members()))
     return seen;
   return fail(ErrorCode::unavailable, unknown_secret_message);
+}
+
+bool names_replaced(const Step& step) {
+  return step.view.ring.policy().allows(ring::Feature::replaced_ids) && !planted(Bug::replaced_write_not_named);
+}
+
+Bytes seal_context(Token key, const causal::Object& read, const Step& step) {
+  const causal::WriteIds ids = names_replaced(step) ? causal::value_ids(read) : causal::WriteIds();
+  return causal::seal_context(step.signing_secret(), key, read.context, ids);
 }
 
 Error ring_unsettled() {

@@ -14,12 +14,15 @@ ReplicaSet::ReplicaSet(std::span<const NodeId> list, NodeId self) {
   move_up(self, 0);
 }
 
-ReplicaSet ReplicaSet::of_reads(const Step& step, PartitionId partition) {
+ReplicaSet ReplicaSet::of_reads(const Step& step, PartitionId partition, bool registers) {
   const View& view = step.view;
   const NodeId self = step.self;
   if (planted(Bug::newcomer_read)) return {view.ring.write_lists(partition)[1], self};
   ReplicaSet set(view.ring.preference_list(partition), self);
-  if (const auto reader = view.reader()) set.move_up(*reader, 1);
+  if (registers && set.size() > 1)
+    set.put_last([proposer = set[set[0] == self ? 1 : 0]](NodeId node) { return node == proposer; });
+  else if (const auto reader = view.reader())
+    set.move_up(*reader, 1);
   const OwnZone zone(view.ring, self);
   if (zone.named()) set.put_last([&](NodeId node) { return zone.is_remote(node); });
   set.put_fast_first(step);

@@ -23,7 +23,9 @@ class ReplicaSet {
   /// Whom reads ask. A replica that reads here at present comes second: the requests to it then share packets with the
   /// answers to it. Those that have missed writes, as far as we know, come after the others, and slow disks last.
   /// Among equally healthy replicas, those in this node's zone come first, and those that answer much sooner.
-  static ReplicaSet of_reads(const Step& step, PartitionId partition);
+  /// For a listing of `registers`, the peer that is likely to have proposed them comes late: only the copies of the
+  /// other voters prove a proposal chosen (disputes.hpp).
+  static ReplicaSet of_reads(const Step& step, PartitionId partition, bool registers = false);
   /// Everybody who takes writes: of a partition that moves, those of both lists.
   static ReplicaSet of_writes(const ring::Ring& ring, PartitionId partition, NodeId self);
 

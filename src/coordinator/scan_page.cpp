@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "atomic/round.hpp"
 #include "base/planted.hpp"
 #include "causal/alias.hpp"
 #include "causal/codec.hpp"
@@ -106,8 +107,11 @@ std::vector<std::uint64_t> digests_of(const storage::ScanAnswer& page) {
   std::vector<std::uint64_t> digests;
   digests.reserve(count_rows(page));
   for (std::size_t i = 0; page.packed && i < page.packed->size(); ++i) digests.push_back((*page.packed)[i].digest);
-  for (const auto& [key, object] : page.rows)
-    digests.push_back(storage::scan_digest(storage::share_of(key.token, object)));
+  for (const auto& [key, object] : page.rows) {
+    // Another replica's copy of a proposal may record the votes that this one lacks.
+    const bool needs_votes = ring::is_register(key.kind) && !atomic::shows_chosen(object);
+    digests.push_back(needs_votes ? 0 : storage::scan_digest(storage::share_of(key.token, object)));
+  }
   return digests;
 }
 
@@ -166,17 +170,16 @@ const causal::Object& state_in(const storage::ScanAnswer& page, const ring::Key&
   return row != page.rows.end() && row->key == key ? row->object : page.absent;
 }
 
-std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages, bool (*is_wanted)(ring::KeyKind),
-                                  RowOrder before) {
-  std::set<ring::Key> disputed;
+std::set<ring::Key> differing_keys(const std::vector<storage::ScanAnswer>& pages, RowOrder before) {
+  std::set<ring::Key> differing;
   for (std::size_t i = 0; pages.size() > 1 && i < pages.size(); ++i)
     for (const storage::ScannedRow& row : pages[i].rows) {
       const auto covers = [&](const storage::ScanAnswer& page) { return speaks_for(page, row.key, before); };
-      if (!is_wanted(row.key.kind) || !std::ranges::all_of(pages, covers)) continue;
+      if (!ring::holds_plain_values(row.key.kind) || !std::ranges::all_of(pages, covers)) continue;
       const causal::Object& next = state_in(pages[(i + 1) % pages.size()], row.key, before);
-      if (causal::digest(row.object) != causal::digest(next)) disputed.insert(row.key);
+      if (causal::digest(row.object) != causal::digest(next)) differing.insert(row.key);
     }
-  return disputed;
+  return differing;
 }
 
 std::vector<causal::Dot> unshared_values(const std::vector<storage::ScanAnswer>& pages, const std::set<ring::Key>& keys,

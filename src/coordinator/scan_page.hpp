@@ -47,9 +47,8 @@ storage::ScanAnswer join_pages(std::vector<storage::ScanAnswer> pages, RowOrder 
 /// Returns the page's state of a key, which is its `absent` if it has no such row.
 const causal::Object& state_in(const storage::ScanAnswer& page, const ring::Key& key, RowOrder before);
 
-/// Returns the keys of some kinds whose values are not the same in all pages, as far as all of them speak.
-std::set<ring::Key> disputed_keys(const std::vector<storage::ScanAnswer>& pages, bool (*is_wanted)(ring::KeyKind),
-                                  RowOrder before = {});
+/// Returns the plain keys and items whose values are not the same in all pages, as far as all of them speak.
+std::set<ring::Key> differing_keys(const std::vector<storage::ScanAnswer>& pages, RowOrder before);
 /// Returns the ascending dots of these keys' values that only some of the pages have.
 std::vector<causal::Dot> unshared_values(const std::vector<storage::ScanAnswer>& pages, const std::set<ring::Key>& keys,
                                          RowOrder before);

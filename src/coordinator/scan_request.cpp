@@ -5,7 +5,6 @@
 #include <variant>
 
 #include "atomic/register.hpp"
-#include "atomic/step.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/in_flight.hpp"
 #include "coordinator/scan_page.hpp"
@@ -58,17 +57,18 @@ storage::Scan ScanRequest::scan_of(const ScanCursor& from, const ring::Ring& rin
 }
 
 Progress ScanRequest::begin(Step& step) {
+  disputes_.reset();
   if (is_far_ && !copies_ && at_.after.bytes.empty()) read_ahead(step);
   if (!ahead_.empty() && ahead_.front()->scan.partition == at_.partition) {
     ahead_.front()->waiter = step.number;
     if (!ahead_.front()->is_done) return Progress::waiting;
     const auto next = std::move(ahead_.front());
     ahead_.erase(ahead_.begin());
-    if (!next->pages.empty()) return take_pages(std::move(next->pages), next->reader, step);
+    if (!next->pages.empty()) return take_pages(std::move(next->pages), next->replicas, step);
   }
   // A key prefix that matched nothing in the last rows makes each replica search, which is quicker in parallel.
   const bool searches =
-      !all_buckets_ && prefix_ != ring::key_space_of(prefix_) && at_ != start_ && joined_.rows.empty();
+      !all_buckets_ && prefix_ != ring::key_space_of(prefix_) && at_ != start_ && had_no_rows_;
   round_began_ = step.view.now;
   return begin_round(scan_of(at_, step.view.ring),
                      names_only_ || summary_ || searches ? Method::parallel : Method::confirm, step);
@@ -86,7 +86,8 @@ void ScanRequest::read_ahead(Step& step) {
     storage::Scan scan = scan_of({partition, {}}, step.view.ring);
     scan.bytes_max = std::min<std::uint32_t>(scan.bytes_max, 1 + 4 * scan.bytes_max / wanted);
     const Method method = names_only_ ? Method::parallel : Method::confirm;
-    ahead_.push_back(step.requests.pages_ahead().add({std::move(scan), level(), method, step.deadline}));
+    ahead_.push_back(step.requests.pages_ahead().add({std::move(scan), level(), method}));
+    step.requests.start_part(ReadAhead(*ahead_.back()), step.deadline);
   }
 }
 
@@ -98,54 +99,41 @@ Progress ScanRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& ste
   }
   constexpr Duration far_round = 5ms;
   is_far_ = step.view.now - round_began_ >= far_round;
-  return take_pages(std::move(pages), last_peer(step), step);
+  return take_pages(std::move(pages), answered(), step);
 }
 
-Progress ScanRequest::take_pages(std::vector<storage::ScanAnswer> pages, NodeId reader, Step& step) {
-  reader_ = reader;
-  disputed_ = disputed_keys(pages, ring::is_register);
-  joined_ = join_pages(std::move(pages));
-  next_row_ = 0;
-  return advance(step);
+Progress ScanRequest::take_pages(std::vector<storage::ScanAnswer> pages, std::span<const NodeId> replicas, Step& step) {
+  const Disputes::Options options{
+      .partition = at_.partition,
+      .is_shown = [this](ring::KeyKind kind) { return copies_ ? !ranges_.empty() : lists(kind); },
+      .names_only = names_only_,
+      .receipts = receipts_,
+      .until = budget_.half_time};
+  disputes_.emplace(std::move(pages), replicas, options, step);
+  return on_part_done(step);
 }
 
-Progress ScanRequest::on_message(NodeId from, wire::AtomicOutcome read, Step& step) {
-  if (from != reader_ || !round().asking.won()) return Progress::waiting;
-  if (read.error) return atomic::is_transient(read.error->code) ? retry_later(step) : give_up(*read.error, step);
-  storage::ScannedRow row = std::move(joined_.rows[next_row_++]);
-  ring::Key key = row.key;
-  set_chosen(row.object, std::move(read.result));
-  if (row.object.live())
-    if (auto shown = copies_ ? copy(std::move(row)) : show(std::move(row), step); !shown)
-      return give_up(shown.error(), step);
-  at_.after = std::move(key);
-  return budget_.is_late(step) ? finish(step) : advance(step);
+Progress ScanRequest::on_part_done(Step& step) {
+  if (!disputes_) return Progress::next_stage;  // it has waited for pages that were read ahead
+  if (disputes_->is_open()) return Progress::waiting;
+  auto page = disputes_->take_page();
+  return page ? advance(*std::move(page), step) : on_unsettled(std::move(page.error()), step);
 }
 
-Progress ScanRequest::on_peer_lost(NodeId peer, Step& step) {
-  return round().asking.won() && peer == reader_ ? Progress::next_stage : PageReader::on_peer_lost(peer, step);
-}
-
-Progress ScanRequest::advance(Step& step) {
-  for (; next_row_ < joined_.rows.size(); ++next_row_) {
+Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
+  had_no_rows_ = joined.rows.empty();
+  for (storage::ScannedRow& row : joined.rows) {
     if (budget_.full()) return finish(step);
-    auto& row = joined_.rows[next_row_];
-    if ((copies_ ? !ranges_.empty() : lists(row.key.kind)) && disputed_.contains(row.key)) {
-      const wire::AtomicOperation get{.wants_receipts = receipts_};
-      step.out.send(reader_, wire::AtomicForward{step.request(), step.view.ring.version(at_.partition), row.key.bytes,
-                                                 get, step.ttl()});
-      return Progress::waiting;
-    }
     ring::Key key = row.key;
     Result<> shown;
-    if (copies_)
+    if (copies_ && (row.object.live() || !disputes_->contains(key)))
       shown = copy(std::move(row));
-    else if (row.object.live() && lists(row.key.kind))
+    else if (!copies_ && row.object.live() && lists(row.key.kind))
       shown = show(std::move(row), step);
     if (!shown) return give_up(shown.error(), step);
     at_.after = std::move(key);
   }
-  at_.after = std::move(joined_.complete_to);
+  at_.after = std::move(joined.complete_to);
   if (at_.after.bytes.empty()) {
     at_end_ = copies_ || at_.partition.value + 1U == step.view.ring.partitions();
     if (!at_end_) ++at_.partition.value;
@@ -175,8 +163,9 @@ Result<> ScanRequest::show(storage::ScannedRow row, Step& step) {
 }
 
 Result<> ScanRequest::copy(storage::ScannedRow row) {
-  // Of differing proposals any may be chosen later, without a new dot.
-  const auto sum = disputed_.contains(row.key) ? format::unknown_sum : storage::share_of(row.key.token, row.object).sum;
+  // A disputed proposal may be chosen later, without a new dot.
+  const auto sum = disputes_->contains(row.key) ?
+      format::unknown_sum : storage::share_of(row.key.token, row.object).sum;
   if (row.key.kind == ring::KeyKind::chunk && !ranges_.empty()) {
     add_copy({std::move(row.key.bytes), {}, 0}, sum);  // a backup reads it through its manifest
     return {};

@@ -1,8 +1,9 @@
 #pragma once
 
-#include <set>
+#include <optional>
 #include <vector>
 
+#include "coordinator/disputes.hpp"
 #include "coordinator/read_ahead.hpp"
 #include "coordinator/scan_cursor.hpp"
 #include "port/event.hpp"
@@ -16,8 +17,7 @@ namespace starling::coordinator {
 /// when half of its time is gone, or with the store; its cursor says where the next one begins.
 /// Where a round takes long, the following partitions are read ahead, as many as the page will probably hold.
 ///
-/// Atomic keys are listed from a majority. Where its rows differ, the highest proposal may never be chosen, so a
-/// replica is asked for a linearizable read of that key. A scan repairs nothing, so rows without values go no further.
+/// A scan repairs nothing, so rows without values go no further.
 class ScanRequest final : public PageReader {
  public:
   /// `start` is what the request's cursor means.
@@ -26,16 +26,14 @@ class ScanRequest final : public PageReader {
 
   /// Asks for the next rows.
   Progress begin(Step& step);
-  using PageReader::on_message;
-  Progress on_message(NodeId from, wire::AtomicOutcome read, Step& step);
-  Progress on_peer_lost(NodeId peer, Step& step);
+  Progress on_part_done(Step& step);
 
  private:
   Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
   storage::Scan scan_of(const ScanCursor& from, const ring::Ring& ring) const;
-  Progress take_pages(std::vector<storage::ScanAnswer> pages, NodeId reader, Step& step);
+  Progress take_pages(std::vector<storage::ScanAnswer> pages, std::span<const NodeId> replicas, Step& step);
   void read_ahead(Step& step);
-  Progress advance(Step& step);
+  Progress advance(storage::ScanAnswer joined, Step& step);
   bool lists(ring::KeyKind kind) const;
   Result<> show(storage::ScannedRow row, Step& step);
   Result<> copy(storage::ScannedRow row);
@@ -57,14 +55,12 @@ class ScanRequest final : public PageReader {
   ScanCursor start_;
   ScanCursor at_;
   bool at_end_{};
-  storage::ScanAnswer joined_;
-  std::size_t next_row_{};        ///< of `joined_`
-  std::set<ring::Key> disputed_;  ///< atomic keys on which the pages differ
-  NodeId reader_;                 ///< the peer that reads them
+  std::optional<Disputes> disputes_;  ///< of the last pages
+  bool had_no_rows_{};                ///< in these
   Instant round_began_;
   bool is_far_{};  ///< the last round of its own took long
   std::uint32_t partitions_read_{};
-  std::vector<PagesAheadTable::Handle> ahead_;  ///< of consecutive partitions
+  std::vector<PartStates<PagesAhead>::Handle> ahead_;  ///< of consecutive partitions
   std::vector<port::ScanReply::Item> items_;
   port::BackupReply copied_;  ///< in place of `items_`, if it copies
 };

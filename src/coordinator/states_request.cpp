@@ -59,7 +59,7 @@ Progress StatesRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& s
 
 Progress StatesRequest::on_items(storage::ScanAnswer joined, Step& step) {
   port::StatesReply reply{.base = joined.absent.context, .version_max = version_max_};
-  for (const std::uint32_t place : round().places) reply.replicas.push_back(round().asking.replicas()[place]);
+  reply.replicas = answered();
   auto next = joined.rows.begin();
   for (const ring::Key& key : request_->keys) {
     if (!joined.complete_to.bytes.empty() && joined.complete_to < key) {
@@ -70,7 +70,7 @@ Progress StatesRequest::on_items(storage::ScanAnswer joined, Step& step) {
     storage::ScannedRow row =
         next != joined.rows.end() && next->key == key ? std::move(*next++) : storage::ScannedRow{key, joined.absent};
     for (const causal::Sibling& sibling : row.object.siblings)
-      if (sibling.dot.n != 0) reply.dots.push_back(sibling.dot);  // set_chosen() makes a sibling without one
+      if (sibling.dot.n != 0) reply.dots.push_back(sibling.dot);  // that of a disputed row has none
     add_unshared(row.object, reply.unsettled);
     auto state = show_state(std::move(row), request_->names_only, step);
     if (!state) return give_up(std::move(state.error()), step);

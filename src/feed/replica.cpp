@@ -8,6 +8,7 @@
 #include "base/hash.hpp"
 #include "base/planted.hpp"
 #include "base/printable.hpp"
+#include "causal/attempts.hpp"
 #include "causal/codec.hpp"
 #include "feed/applier.hpp"
 #include "feed/survey.hpp"
@@ -47,6 +48,7 @@ wire::PartitionPage page_for_sink(storage::ChangedRows found, wire::ReplicaBoot 
   for (storage::UnseenRow& row : found.rows) {
     if (row.object.size() > wire::object_bytes_max) return {found.partition, too_large_to_cross(row)};
     if (planted(Bug::tombstones_not_sent) && !causal::decode_object(row.object)->live()) continue;
+    causal::strip_replaced_ids(row.object);
     page.rows.push_back({std::move(row.key.bytes), std::move(row.object)});
   }
   return page;

@@ -19,6 +19,7 @@ class ItemPage {
     BytesView sort_key;
     BytesView object;  ///< as stored
     BytesView value;   ///< the end of `object`
+    std::uint64_t request{};
   };
 
   void reserve(std::size_t items, std::size_t bytes) {
@@ -28,15 +29,16 @@ class ItemPage {
   void push_back(const Item& item) {
     const std::size_t key = buffer_.size();
     const std::size_t end = buffer_.append(item.sort_key).append(item.object).size();
-    offsets_.push_back({item.token, item.digest, key, end - item.object.size(), end - item.value.size(), end});
+    offsets_.push_back(
+        {item.token, item.digest, item.request, key, end - item.object.size(), end - item.value.size(), end});
     payload_bytes_ += item.sort_key.size() + item.value.size();
   }
 
   std::size_t size() const { return offsets_.size(); }
   Item operator[](std::size_t index) const {
-    const auto& [token, digest, key, object, value, end] = offsets_[index];
+    const auto& [token, digest, request, key, object, value, end] = offsets_[index];
     const char* at = buffer_.data();
-    return {token, digest, {at + key, object - key}, {at + object, end - object}, {at + value, end - value}};
+    return {token, digest, {at + key, object - key}, {at + object, end - object}, {at + value, end - value}, request};
   }
   /// Returns the total size of the sort keys and values.
   std::size_t payload_bytes() const { return payload_bytes_; }
@@ -52,6 +54,7 @@ class ItemPage {
   struct Offsets {
     Token token;
     std::uint64_t digest{};
+    std::uint64_t request{};
     std::size_t key{}, object{}, value{}, end{};
   };
 

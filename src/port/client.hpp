@@ -68,6 +68,7 @@ struct PutRequest {
   bool compress = true;                         ///< false overrides the bucket's setting, which a chunk does not have
   /// Completes an earlier attempt of this retry, and writes nothing new. Fails with `not_found` if none was applied.
   bool only_repeats{};
+  bool rereads{};  ///< the gateway has read the context, and would read another for a retry
 };
 /// Gives the values of a key a new deadline. Answered by a PutReply, with no siblings if the key is absent.
 struct TouchRequest {

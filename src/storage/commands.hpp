@@ -63,6 +63,7 @@ struct Put {
   bool may_use_reserve{};        ///< runs on a full disk, like a delete
   bool recorded{};               ///< leaves a retry record (causal/retry_record.hpp), if its request id is single-use
   bool repeat{};                 ///< an earlier attempt took effect: only `base` and the record are written
+  bool names_replaced{};         ///< adds the writes that it removes from the row to Sibling::replaces
 };
 /// What became of a hint that was to be kept.
 struct KeptHint {

@@ -5,45 +5,83 @@
 #include "base/hash.hpp"
 #include "base/request_name.hpp"
 #include "causal/retry_record.hpp"
-#include "causal/visibility.hpp"
 
 namespace starling::storage {
 namespace {
 
-Token write_fingerprint(std::uint64_t generation, const ring::Key& key, std::uint64_t request) {
-  return Token{hash_words(generation, key.token.value, request)};
+Token write_fingerprint(std::uint64_t generation, Token key, std::uint64_t request) {
+  return Token{hash_words(generation, key.value, request)};
 }
 
 }  // namespace
 
 void ReplacedWrites::look_at(std::uint64_t generation, const ring::Key& key, const causal::Object& stored,
                              const causal::Object& incoming) {
+  generation_ = generation;
+  key_ = key.token;
   candidates_.clear();
+  stored_.clear();
+  for (const causal::Sibling& sibling : stored.siblings)
+    if (!sibling.replaces.empty()) stored_.push_back(sibling.dot);
+  const bool has_no_value = !stored.live();
   for (const causal::Object* object : {&stored, &incoming})
-    for (const causal::Sibling& sibling : object->siblings)
-      if (names_single_write(sibling.request))
-        candidates_.push_back({sibling.dot, sibling.request, write_fingerprint(generation, key, sibling.request),
-                               !causal::reads_first(sibling.flags),
-                               !sibling.tombstone && spilled_.contains(key, sibling.request)});
-  for (const Candidate& candidate : candidates_) replaced_.expect(candidate.write);
+    for (const causal::Sibling& sibling : object->siblings) {
+      const std::uint64_t request = sibling.request;
+      if (!names_single_write(request)) continue;
+      const Token write = write_fingerprint(generation, key_, request);
+      const bool is_spilled = !sibling.tombstone && spilled_.contains(key, request);
+      const bool key_was_deleted =
+          has_no_value && (is_spilled || replaced_.find(write) != 0 ||
+                           causal::has_record_with(stored, request, causal::write_replaced_flag));
+      candidates_.push_back({sibling.dot,
+                             {request, key_was_deleted, is_spilled && spilled_.has_found_nothing(key, request)},
+                             write,
+                             sibling.tombstone,
+                             is_spilled || (sibling.flags & causal::write_replaced_flag) != 0});
+      replaced_.expect(write);
+    }
 }
 
-bool ReplacedWrites::settle(causal::Object& result) {
+void ReplacedWrites::name_replaced(causal::Object& result, causal::Dot written) const {
+  const auto sibling = std::ranges::find(result.siblings, written, &causal::Sibling::dot);
+  if (sibling == result.siblings.end()) return;
+  for (const Candidate& candidate : candidates_)
+    if (!candidate.is_tombstone && candidate.replacement.request != sibling->request && !result.find(candidate.dot))
+      sibling->replaces.add(candidate.replacement.request);
+}
+
+bool ReplacedWrites::has_gone(std::uint64_t request, const causal::Object& result) const {
+  return std::ranges::any_of(candidates_, [&](const Candidate& candidate) {
+    return candidate.replacement.request == request && result.find(candidate.dot) == nullptr;
+  });
+}
+
+causal::Retired ReplacedWrites::settle(causal::Object& result) {
   for (const Candidate& candidate : candidates_)
     if (result.find(candidate.dot) == nullptr) replaced_.keep(candidate.write, now_ms());
-  // All replacements are recorded by now, so the order of the siblings does not decide which attempts are dropped.
-  bool changed = false;
-  for (const Candidate& candidate : candidates_) {
-    const bool may_drop = candidate.droppable || !causal::has_attempt(result, candidate.request);
-    if (!candidate.spilled && (!may_drop || replaced_.find(candidate.write) == 0)) continue;
-    // As in mark_replaced(): the touch may have replaced the one that ended a value's life.
-    if (const causal::Sibling* attempt = candidate.spilled ? result.find(candidate.dot) : nullptr;
-        attempt != nullptr && causal::is_touch(*attempt) && causal::limits_a_value(result, *attempt))
-      continue;
-    changed |= causal::mark_replaced(result, candidate.request);
-    changed |= std::erase_if(result.siblings, [&](const auto& it) { return it.dot == candidate.dot; }) > 0;
+  for (const causal::Sibling& sibling : result.siblings) {
+    if (std::ranges::binary_search(stored_, sibling.dot)) continue;
+    for (std::size_t i = 0; i < sibling.replaces.size(); ++i)
+      if (const std::uint64_t request = sibling.replaces[i]; !has_gone(request, result))
+        replaced_.keep(write_fingerprint(generation_, key_, request), now_ms());
   }
-  return changed;
+
+  // All replacements are recorded by now, so the order of the siblings does not decide which attempts are retired.
+  causal::Retired all;
+  const bool is_alone = result.siblings.size() == 1 && !causal::is_retry_record(result.siblings.front());
+  for (const Candidate& candidate : candidates_) {
+    const std::uint64_t request = candidate.replacement.request;
+    if (result.siblings.empty()) break;
+    if (is_alone && result.siblings.front().request != request) continue;
+    const bool is_replaced = candidate.is_replaced || replaced_.find(candidate.write) != 0 ||
+                             (!is_alone && !candidate.is_tombstone &&
+                              (causal::is_named_as_replaced(result, request) ||
+                               causal::has_record_with(result, request, causal::write_replaced_flag)));
+    if (!is_replaced) continue;
+    const causal::Retired retired = causal::retire_attempts(result, candidate.replacement);
+    all = {all.changed || retired.changed, all.marked_attempt || retired.marked_attempt};
+  }
+  return all;
 }
 
 void ReplacedWrites::spill(std::uint64_t generation, const ring::Key& key, causal::Object& row) {
@@ -52,17 +90,17 @@ void ReplacedWrites::spill(std::uint64_t generation, const ring::Key& key, causa
 }
 
 void ReplacedWrites::add(std::uint64_t generation, const ring::Key& key, std::uint64_t request) {
-  replaced_.keep(write_fingerprint(generation, key, request), now_ms());
+  replaced_.keep(write_fingerprint(generation, key.token, request), now_ms());
 }
 
 bool ReplacedWrites::contains(std::uint64_t generation, const ring::Key& key, std::uint64_t request) const {
-  return replaced_.find(write_fingerprint(generation, key, request)) != 0 || spilled_.contains(key, request);
+  return replaced_.find(write_fingerprint(generation, key.token, request)) != 0 || spilled_.contains(key, request);
 }
 
 std::uint64_t ReplacedWrites::complete_since_ms(std::uint64_t generation, const ring::Key& key,
                                                 std::uint64_t request) const {
   // A miss proves that the write was not replaced only for the time in which no entry can have been forgotten.
-  return std::max(cleared_, replaced_.next_evicted(write_fingerprint(generation, key, request)));
+  return std::max(cleared_, replaced_.next_evicted(write_fingerprint(generation, key.token, request)));
 }
 
 void ReplacedWrites::clear() {

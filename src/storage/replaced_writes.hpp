@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/time.hpp"
-#include "causal/object.hpp"
+#include "causal/attempts.hpp"
 #include "format/key.hpp"
 #include "storage/digest_cache.hpp"
 #include "storage/spilled_retries.hpp"
@@ -19,9 +19,6 @@ namespace starling::storage {
 /// Only ids that name a single write are tracked (causal/retry.hpp). The cache knows how far back it is complete, so a
 /// coordinator can refuse an older retry. Entries must be covered by the rows, so a dropped or recovered partition
 /// starts a new generation, and a rolled-back batch clears the cache.
-///
-/// The cache alone never drops an attempt of an overwrite or a touch, because that attempt may have replaced the write
-/// that replaced the other. These ask contains() before they write.
 class ReplacedWrites {
  public:
   ReplacedWrites(std::size_t capacity, std::function<Instant()> clock)
@@ -30,9 +27,12 @@ class ReplacedWrites {
   /// Notes the siblings before `stored` is written to or joined with `incoming`.
   void look_at(std::uint64_t generation, const ring::Key& key, const causal::Object& stored,
                const causal::Object& incoming = {});
-  /// Records the noted siblings that `result` lacks as replaced, marks their retry records, and removes other attempts
-  /// of replaced writes; their dots stay covered. Returns whether it changed `result`.
-  bool settle(causal::Object& result);
+  /// Adds the noted values and touches that `result` lacks to the writes that its sibling `written` replaces.
+  void name_replaced(causal::Object& result, causal::Dot written) const;
+  /// Records as replaced the noted siblings that `result` lacks, and the writes that its new siblings name. Then
+  /// retires the attempts of all replaced writes.
+  causal::Retired settle(causal::Object& result);
+
   /// Takes over the older retry records of a row that has many.
   void spill(std::uint64_t generation, const ring::Key& key, causal::Object& row);
   SpilledRetries& spilled() { return spilled_; }
@@ -48,17 +48,22 @@ class ReplacedWrites {
  private:
   struct Candidate {
     causal::Dot dot;
-    std::uint64_t request{};
+    causal::Replacement replacement;
     Token write;
-    bool droppable{};
-    bool spilled{};
+    bool is_tombstone{};
+    bool is_replaced{};  ///< according to a mark or the spilled records
   };
+
+  bool has_gone(std::uint64_t request, const causal::Object& result) const;
 
   DigestCache replaced_;  ///< the time of the replacement, keyed by a hash of generation, key and request id
   SpilledRetries spilled_;
   std::function<Instant()> clock_;
   std::uint64_t cleared_;
   std::vector<Candidate> candidates_;
+  std::vector<causal::Dot> stored_;  ///< those of the noted row's siblings that name other writes
+  std::uint64_t generation_{};
+  Token key_;
 };
 
 }  // namespace starling::storage

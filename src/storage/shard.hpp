@@ -224,12 +224,12 @@ class Shard {
   };
   /// Makes the row cover the incoming values that its aliases delete, and returns what the join may remove.
   Removals prepare_linked_join(PartitionId partition, causal::Object& stored, const causal::Object& incoming);
-  /// Makes what the join has removed visible to the readers. `dropped`: it has dropped a retried write's attempt.
+  /// Makes what the join has removed visible to the readers. `dropped`: it has retired a retried write's attempt.
   /// Returns whether a value has certainly been deleted.
   bool report_removals(PartitionId partition, ring::KeyKind kind, const Removals& removals, bool dropped,
                        causal::Object& filled);
   causal::Dot issue_for_drop(PartitionId partition, const causal::VersionVector& context);
-  /// Adds a tombstone to a row from which a merge has dropped a value, so that the links carry the row.
+  /// Adds a tombstone to a row in which a merge has dropped or hidden a value, so that repair and links carry the row.
   void mark_drop(PartitionId partition, causal::Object& filled);
   /// Makes links resync, and watches and feed readers start again, because a value has gone without a tombstone.
   void note_unexplained_removal(PartitionId partition, ring::KeyKind kind);

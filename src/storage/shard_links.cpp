@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -38,23 +37,6 @@ Error naming(const ring::Key& key, Error error) {
     error.message =
         fmt::format("key '{}' in the bucket '{}': {}", printable(key.key()), printable(key.bucket()), error.message);
   return error;
-}
-
-/// Returns the attempts that a join may drop because of a retry record, and not because a write has replaced them. A
-/// write's only attempt, which is stored with its record, goes in the ordinary way.
-std::vector<causal::Dot> stray_attempts(const causal::Object& stored, const causal::Object& incoming,
-                                        const causal::Seen& seen) {
-  std::vector<causal::Dot> dots;
-  if (causal::count_retry_records(stored) + causal::count_retry_records(incoming) == 0) return dots;
-  for (const causal::Sibling& old : stored.siblings) {
-    const bool is_stray = causal::has_retry_record(stored, old.request)
-                              ? std::ranges::count(stored.siblings, old.request, &causal::Sibling::request) > 1
-                              : causal::has_retry_record(incoming, old.request);
-    if (is_stray && !old.tombstone) dots.push_back(old.dot);
-  }
-  for (const causal::Sibling& one : incoming.siblings)
-    if (!one.tombstone && !stored.context.covers(one.dot) && !seen.base().covers(one.dot)) dots.push_back(one.dot);
-  return dots;
 }
 
 /// Returns whether the join takes a value from the row, and brings no write that could have replaced it.
@@ -179,7 +161,6 @@ Shard::Removals Shard::prepare_linked_join(PartitionId partition, causal::Object
   const Slot& slot = this->slot(partition);
   const causal::Seen& seen = slot.state.seen();
   Removals removals{.need_tombstone = causal::cover_aliased_in_row(stored, seen, incoming)};
-  std::ranges::copy(stray_attempts(stored, incoming, seen), std::back_inserter(removals.need_tombstone));
   if (!slot.uncompared.empty())
     for (const causal::Dot dot : causal::live_dots(stored))
       if (causal::has_dot_or_alias(slot.uncompared, dot)) removals.need_tombstone.push_back(dot);

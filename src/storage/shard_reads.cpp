@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "causal/attempts.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
 #include "storage/shard.hpp"
@@ -32,7 +33,8 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
   const Slot& slot = this->slot(partition);
   const std::uint64_t since = std::max(slot.gained_ms, replaced_.complete_since_ms(slot.life, key, write_id));
   WriteMemory memory{
-      .replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id),
+      .replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id) ||
+                  causal::is_named_as_replaced(stored, write_id),
       .remembered_ms = replaced_.now_ms() - since,
       .reaped_ms = reaped_ms_,
       .received_ms = replaced_.now_ms() - since,

@@ -152,7 +152,7 @@ Result<std::optional<MergeAnswer>> Shard::guard_row(const Place& place, const ca
   ours.context.join(object.context);
   replaced_.look_at(slot(place.partition).life, place.key, ours);
   MergeAnswer answer{.changed = true};
-  answer.row_restored = !replaced_.settle(ours);
+  answer.row_restored = !replaced_.settle(ours).changed;
   if (!answer.row_restored) answer.to_show = show_ours();
   if (auto kept = strip_and_keep(place, ours); !kept) return std::unexpected(kept.error());
   return answer;

@@ -7,6 +7,7 @@
 #include "base/ensure.hpp"
 #include "base/request_name.hpp"
 #include "causal/alias.hpp"
+#include "causal/attempts.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
 #include "causal/retry.hpp"
@@ -27,10 +28,12 @@ namespace {
 /// Rows that a scan passes in the time that one look for a row takes, about.
 constexpr std::size_t passed_for_a_look = 8;
 
-/// Counts the value just written and the others that have not expired.
+/// Counts the value just written and the others that have not expired and are no hidden attempts.
 std::uint32_t live_siblings(const causal::Object& object, causal::Dot written, std::uint64_t now) {
+  const std::vector<causal::Dot> hidden = causal::hidden_attempts(object);
   return static_cast<std::uint32_t>(std::ranges::count_if(object.siblings, [&](const auto& sibling) {
-    return causal::is_value(sibling) && (sibling.dot == written || !causal::has_expired(object, sibling, now));
+    if (!causal::is_value(sibling) || sibling.dot == written) return causal::is_value(sibling);
+    return !causal::has_expired(object, sibling, now) && !std::ranges::binary_search(hidden, sibling.dot);
   }));
 }
 
@@ -57,15 +60,16 @@ bool needs_record(const Put& put, const causal::Object& object) {
          !causal::has_retry_record(object, put.sibling.request) && !planted(Bug::retry_not_recorded);
 }
 
-/// Returns whether an overwrite also replaces the values that have arrived since its read. A delayed one does not, as
-/// long as the key has room: its retry may have been acknowledged before they were written.
+/// Returns whether an overwrite also replaces the values that have arrived since its read. That keeps the row of a hot
+/// key small. It does so only if they would all lose to it anyway, or if the row is full.
 bool replaces_unread(const Put& put, const causal::Object& stored) {
-  constexpr std::uint64_t delay = std::uint64_t{100} << 16;  // 100 ms of the hybrid clock
   if ((put.sibling.flags & causal::overwrite_flag) == 0 || planted(Bug::overwrite_keeps_unread)) return false;
-  const bool delayed = std::ranges::any_of(stored.siblings, [&](const causal::Sibling& sibling) {
-    return !sibling.tombstone && sibling.hlc > put.sibling.hlc + delay && !put.context.covers(sibling.dot);
-  });
-  return !delayed || !check_put(stored, put) || planted(Bug::late_overwrite_takes_unread);
+  const auto would_stay = [&](const causal::Sibling& sibling) {
+    const bool loses = (sibling.flags & causal::overwrite_flag) != 0 && sibling.hlc < put.sibling.hlc;
+    return causal::is_value(sibling) && !put.context.covers(sibling.dot) && !loses;
+  };
+  return std::ranges::none_of(stored.siblings, would_stay) || !check_put(stored, put) ||
+         planted(Bug::late_overwrite_takes_unread);
 }
 
 /// Returns whether no stored value outlives the put, or has to be compared with its own.
@@ -117,7 +121,8 @@ bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
   // apply_put() finds the earlier dot of any other write that is still stored.
   if (std::ranges::count(stored.siblings, request, &causal::Sibling::request) > 0)
     return causal::reads_first(put.sibling.flags);
-  return causal::has_retry_record(stored, request) || replaced_.contains(slot(put.partition).life, put.key, request);
+  return causal::has_retry_record(stored, request) || causal::is_named_as_replaced(stored, request) ||
+         replaced_.contains(slot(put.partition).life, put.key, request);
 }
 
 causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Object&& base) {
@@ -155,6 +160,7 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
   outcome.repeated &= put.base.empty() && !outcome.record.actor;  // the join and the record must be stored
   if (outcome.repeated) return outcome;
   if (outcome.filled.siblings.size() > 1) causal::remove_obsolete_touches(outcome.filled, outcome.dot);
+  if (put.names_replaced) replaced_.name_replaced(outcome.filled, outcome.dot);
   replaced_.settle(outcome.filled);
   replaced_.spill(slot.life, put.key, outcome.filled);
   return outcome;
@@ -324,8 +330,12 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   removals.is_unexplained |= removes_by_alias;
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
-  bool dropped = !outcome.filled.siblings.empty() && replaced_.settle(outcome.filled);
-  if (crosses) dropped = report_removals(partition, key.kind, removals, dropped, outcome.filled);
+  const causal::Retired retired = outcome.filled.siblings.empty() ? causal::Retired() : replaced_.settle(outcome.filled);
+  bool dropped = retired.changed;
+  if (crosses)
+    dropped = report_removals(partition, key.kind, removals, dropped, outcome.filled);
+  else if (retired.marked_attempt)
+    mark_drop(partition, outcome.filled);
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,
                      .confirms_deadlines = confirms_deadlines};

@@ -36,8 +36,12 @@ std::optional<format::ItemPage::Item> as_simple_item(const ring::ItemRange& rang
                                   !value.starts_with(format::envelope_magic);
   if (!in.finished() || !is_shown_as_stored || !base.covers(only.dot) || !covers_encoded(base, context))
     return std::nullopt;
-  return format::ItemPage::Item{key.token, scan_digest(share_of(key.token, only.dot, false)),
-                                BytesView(key.bytes).substr(range.collection.size()), *object, value};
+  return format::ItemPage::Item{key.token,
+                                scan_digest(share_of(key.token, only.dot, false)),
+                                BytesView(key.bytes).substr(range.collection.size()),
+                                *object,
+                                value,
+                                only.request};
 }
 
 }  // namespace starling::storage

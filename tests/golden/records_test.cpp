@@ -16,6 +16,7 @@
 #include "storage/salvage.hpp"
 #include "storage/seal.hpp"
 #include "topology/cluster_record.hpp"
+#include "topology/ring_chain.hpp"
 
 using namespace starling;
 
@@ -99,6 +100,12 @@ ring::Ring ring_with_slices() {
   return ring::Ring::make(parts).value();
 }
 
+causal::Object replacing_object() {
+  causal::Object replacing = object();
+  replacing.siblings.front().replaces.add(single_write | 7);
+  return replacing;
+}
+
 std::vector<wire::MemberUpdate> book() {
   wire::MemberUpdate member{.node = NodeId{2}, .generation = Generation{3}, .nonce = 4, .incarnation = 5, .name = "n2"};
   member.peer = parse_address("10.0.0.2:4702").value();
@@ -124,6 +131,11 @@ golden::Lines all_records() {
       {"version_vector", causal::encode(object().context)},
       {"seen", causal::encode(seen())},
       {"context", causal::seal_context(cluster.secret, token, object().context)},
+      {"object_replacing", causal::encode(replacing_object())},
+      {"context_with_ids",
+       causal::seal_context(cluster.secret, token, object().context, replacing_object().siblings[0].replaces)},
+      {"ring_of_0_7", encode(ring::with_policy(changing_ring(), {.upgrade = ring::Upgrade::to_0_7}))},
+      {"ring_chain", topology::RingChain(changing_ring(), 1, std::array<std::uint64_t, 2>{2, 3}).encode()},
       {"row", storage::encode_row(token, object())},
       {"partition", storage::encode_kept(PartitionId{1}, causal::PartitionState(ours, 3, seen()))},
       {"partition_going", storage::encode_going(PartitionId{1})},

@@ -66,7 +66,8 @@ port::PutRequest put_request(const Gateway& gateway, op::Put&& put, const Option
           .replace = put.sibling ? false : options.replace,
           .expires = put.expires,
           .retry_age_ms = options.retry_age_ms,
-          .delay_ms = options.delay_ms};
+          .delay_ms = options.delay_ms,
+          .rereads = put.read_first || put.precondition.has_value()};
 }
 
 void add_delay(wire::AtomicOperation& operation, std::uint64_t delay_ms) {

@@ -3,10 +3,10 @@
 #include <doctest/doctest.h>
 
 #include "base/request_name.hpp"
+#include "causal/attempts.hpp"
 #include "causal/partition_state.hpp"
 #include "causal/retry.hpp"
 #include "causal/visibility.hpp"
-#include "support/known_fault.hpp"
 
 namespace starling::causal {
 namespace {
@@ -24,48 +24,74 @@ Object after_retry() {
   return object;
 }
 
-TEST_CASE("a stranded attempt goes in any order of joins, even if the replacing replica lacked the record") {
+Sibling replacing(Sibling write, std::uint64_t request) {
+  write.replaces.add(request);
+  return write;
+}
+
+std::vector<Dot> shown_dots(const Object& object) {
+  std::vector<Dot> dots;
+  for (const Visible& one : visible(object, 0, false)) dots.push_back(object.siblings[one.index].dot);
+  return dots;
+}
+
+TEST_CASE("a stranded attempt is hidden in any order of joins, even if the replacing replica lacked the record") {
   const Object stranded = with_value({}, {ActorId{1}, 1}, retried_id);
-  const Object newer = with_value({}, {ActorId{3}, 1}, 0, after_retry().context);
-  const Object joined = join(join(after_retry(), newer), stranded);
-  CHECK(live_dots(joined) == std::vector<Dot>{{ActorId{3}, 1}});
+  const Object newer = put({}, after_retry().context, replacing({.dot = {ActorId{3}, 1}, .value = "w"}, retried_id));
+  Object joined = join(join(after_retry(), newer), stranded);
+  CHECK(shown_dots(joined) == std::vector<Dot>{{ActorId{3}, 1}});
   CHECK(has_retry_record(joined, retried_id));
   CHECK(join(join(stranded, after_retry()), newer) == joined);
   CHECK(join(after_retry(), join(newer, stranded)) == joined);
+  CHECK(retire_attempts(joined, {retried_id}).changed);
+  CHECK(live_dots(joined) == std::vector<Dot>{{ActorId{3}, 1}});
 }
 
 TEST_CASE("both attempts of a write stay until one is replaced") {
   const Object both = join(with_value({}, {ActorId{1}, 1}, retried_id), after_retry());
   CHECK(live_dots(both).size() == 2);
-  CHECK_FALSE(has_attempt(with_value(both, {ActorId{3}, 1}, 0, after_retry().context), retried_id));
+  CHECK(hidden_attempts(both).empty());
 }
 
-TEST_CASE("a write with an id of the client's own replaces both attempts, whatever that id's hash") {
-  const Object both = join(with_value({}, {ActorId{1}, 1}, retried_id), after_retry());
+TEST_CASE("a write with an id of the client's own replaces both attempts of an overwrite, whatever that id's hash") {
+  Object both = join(with_value({}, {ActorId{1}, 1}, retried_id), after_retry());
+  both.siblings.front().flags = overwrite_flag;
   for (std::uint64_t id = 1; id <= 32; ++id) {
     Sibling write{.dot = {ActorId{3}, 1}, .tombstone = id % 2 == 0, .request = id};
     bind_request(write, "a context");
-    CHECK_FALSE(has_attempt(put(both, after_retry().context, write), retried_id));
+    Object written = put(both, after_retry().context, write);
+    retire_attempts(written, {retried_id});
+    CHECK(shown_dots(written) == (write.tombstone ? std::vector<Dot>() : std::vector{write.dot}));
   }
 }
 
-TEST_CASE("an attempt that has replaced everything else is not dropped") {
-  const Object last = with_value({}, {ActorId{1}, 1}, retried_id, after_retry().context);
-  CHECK(live_dots(join(after_retry(), last)) == std::vector<Dot>{{ActorId{1}, 1}});
+TEST_CASE("an attempt of an overwrite that has replaced everything else is neither dropped nor hidden") {
+  const Sibling attempt{.dot = {ActorId{1}, 1}, .flags = overwrite_flag, .request = retried_id, .value = "v"};
+  Object joined = join(after_retry(), put({}, after_retry().context, attempt));
+  retire_attempts(joined, {retried_id});
+  CHECK(shown_dots(joined) == std::vector{attempt.dot});
 }
 
 /// Two overwrites were retried, and each retry has replaced the first attempt of the other.
 struct CrossedRetries {
   static constexpr std::uint64_t other_id = single_write | 8;
 
+  static Object overwrite(ActorId actor, std::uint64_t request, const Object& replaced = {}) {
+    return put({}, replaced.context,
+               {.dot = {actor, 1}, .flags = overwrite_flag, .request = request, .replaces = value_ids(replaced)});
+  }
   static Object retry(ActorId actor, std::uint64_t request, const Object& replaced) {
-    Object object = with_value({}, {actor, 1}, request, replaced.context);
+    Object object = overwrite(actor, request, replaced);
     add_retry_record(object, {actor, 2}, request, 0);
     return object;
   }
+  static Object retired(Object object, std::uint64_t request) {
+    retire_attempts(object, {request});
+    return object;
+  }
 
-  const Object a_first = with_value({}, {ActorId{1}, 1}, retried_id);
-  const Object b_first = with_value({}, {ActorId{2}, 1}, other_id);
+  const Object a_first = overwrite({1}, retried_id);
+  const Object b_first = overwrite({2}, other_id);
   const Object a_retry = retry({3}, retried_id, b_first);
   const Object b_retry = retry({4}, other_id, a_first);
   const Object both_of_a = join(a_first, a_retry);
@@ -73,15 +99,13 @@ struct CrossedRetries {
 };
 
 TEST_CASE_FIXTURE(CrossedRetries, "of two writes that have replaced each other, one stays") {
-  CHECK(live_dots(join(both_of_a, both_of_b)).size() == 1);
-  CHECK(join(both_of_a, both_of_b) == join(both_of_b, both_of_a));
-  CHECK(live_dots(join(join(both_of_a, b_retry), both_of_b)).size() == 1);
+  CHECK(shown_dots(retired(retired(join(both_of_a, both_of_b), retried_id), other_id)).size() == 1);
 }
 
-// Each of two replicas meets only one replacement, and drops another write for good.
-TEST_CASE_FIXTURE(CrossedRetries, "also if two replicas have decided apart") {
-  check_known_fault("two concurrent overwrites that are both retried can both be lost",
-                    join(join(both_of_a, b_retry), join(both_of_b, a_retry)).live());
+TEST_CASE_FIXTURE(CrossedRetries, "also if each of two replicas has met only one of the replacements") {
+  const Object one = retired(join(both_of_a, b_retry), retried_id);
+  const Object other = retired(join(both_of_b, a_retry), other_id);
+  CHECK(shown_dots(join(one, other)).size() == 1);
 }
 
 TEST_CASE("a touch keeps its deadline when its other attempt goes with a replaced value") {

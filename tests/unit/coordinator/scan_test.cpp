@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <map>
 
-#include "atomic/register.hpp"
+#include "atomic/round.hpp"
 #include "coordinator/scan_page.hpp"
 #include "format/reserved_bucket.hpp"
 #include "port/every_bucket.hpp"
@@ -310,24 +310,28 @@ TEST_CASE("a scan without a cursor starts at the token that it names") {
   CHECK(std::get<wire::ScanRequest>(message).first == first);
 }
 
-TEST_CASE("a listing of atomic keys reads those on which the replicas differ") {
+TEST_CASE("a listing of atomic keys reads those without the votes of a majority") {
   Cluster cluster;
   cluster.world.ask(port::ScanRequest{.atomic = true});
   CHECK(cluster.world.answer<port::Failure>().error.code == ErrorCode::unsupported);  // backups go on without them
   cluster.world.ring = ring::with_policy(cluster.world.ring, {.upgrade = ring::Upgrade::to_0_4});
-  const auto store = [&](BytesView name, std::uint64_t round, std::optional<Bytes> value, std::vector<NodeId> where) {
+  const auto store = [&](BytesView name, std::uint64_t round, std::optional<Bytes> value, std::vector<NodeId> where,
+                         bool is_chosen = false) {
     const auto key = *ring::Key::make_atomic("b", name);
     auto proposal = atomic::to_sibling({{Epoch{5}, round}, round, std::move(value)});
     proposal.dot = {a1.actor, round};
+    const auto partition = cluster.world.ring.partition_of(key.token);
+    proposal.flags |= atomic::vote_flags(cluster.world.ring, partition, where[0], where[is_chosen ? 1 : 0]);
     for (const NodeId node : where) cluster.rows[node][key] = object({proposal});
     return key.bytes;
   };
   cluster.add("plain", object({sibling(a1, "p")}));
-  store("agreed", 1, "x", {us, second, third});
-  store("deleted", 2, std::nullopt, {us, second, third});
-  store("failed delete", 3, "y", {second, third});
+  store("agreed", 1, "x", {us, second, third}, true);
+  store("deleted", 2, std::nullopt, {us, second, third}, true);
+  store("failed delete", 3, "y", {second, third}, true);
   cluster.chosen[store("failed delete", 4, std::nullopt, {us})] = {.version = 3, .value = "y"};
   cluster.chosen[store("failed put", 5, "z", {us})] = {};
+  cluster.chosen[store("copied put", 6, "w", {us, second, third})] = {};
 
   for (const std::uint32_t limit : {0U, 1U}) {
     auto found = cluster.all({.bucket = Bytes(port::every_bucket), .limit = limit, .atomic = true});
@@ -350,11 +354,11 @@ TEST_CASE("a scan hides a value whose tombstone another replica has reaped, but 
 }
 
 TEST_CASE("a confirmed row counts as the replica's own, with what that replica has seen") {
-  const storage::ScanAnswer first{.rows = {{*ring::Key::make_atomic("b", "k"), object({sibling(a1, "v")})}}};
+  const storage::ScanAnswer first{.rows = {{key_of("k"), object({sibling(a1, "v")})}}};
   storage::ScanAnswer other{.absent = {.context = seen({a1, b1})}};
-  CHECK(disputed_keys({first, other}, ring::is_register).size() == 1);
+  CHECK(differing_keys({first, other}, {}).size() == 1);
   other.confirmed = {0};
   REQUIRE(add_confirmed(other, first.rows));
-  CHECK(disputed_keys({first, other}, ring::is_register).empty());
+  CHECK(differing_keys({first, other}, {}).empty());
   CHECK(join_pages({first, other}).rows.at(0).object == object({sibling(a1, "v")}, seen({a1, b1})));
 }

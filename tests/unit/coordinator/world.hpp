@@ -194,6 +194,7 @@ class World : public port::Peers {
   port::ClientToken token() { return {++last_token_}; }
 
   void gather() {
+    while (out.has_local()) messages.emplace_back(us, out.take_local());
     for (auto& effect : out.effects()) {
       if (auto* message = std::get_if<port::SendMessage>(&effect)) messages.emplace_back(message->to, message->message);
       if (auto* command = std::get_if<port::Store>(&effect)) stored.push_back(*command);
