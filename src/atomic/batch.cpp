@@ -26,7 +26,9 @@ constexpr std::uint64_t batch_steps_max = 2'000'000;
 // The replies of programs in their receipts. Every write of a key stores all its receipts again, so only short replies
 // and the newest long ones are kept whole. Of the others there is a hash.
 constexpr std::size_t short_reply_bytes_max = 64;
-constexpr std::size_t long_replies_bytes_max = std::size_t{16} * 1024;  ///< of one key together
+constexpr std::size_t long_replies_bytes_max = std::size_t{16} * 1024;            ///< of one key together
+constexpr std::size_t unapplied_value_bytes_max = wire::atomic_queued_bytes_max;  ///< as a lock's holder has
+constexpr const char* reply_not_kept_message = "its reply was too long to be kept for a retry";
 constexpr char whole_mark = 'r';
 constexpr char hash_mark = 'h';
 
@@ -56,10 +58,14 @@ std::optional<Bytes> recall_replies(const Receipt& receipt, std::span<const Byte
   return found == known.end() ? std::nullopt : std::optional(*found);
 }
 
+const Receipt* find_receipt(const Register& state, std::uint64_t fingerprint, const Promises& promises) {
+  if (planted(Bug::receipt_ignored)) return nullptr;
+  const Receipt* in_row = state.receipts.find(fingerprint);
+  return in_row != nullptr || planted(Bug::receipt_not_cached) ? in_row : promises.retired().find(fingerprint);
+}
+
 const Receipt* find_receipt(const Register& state, const Job& job, const Promises& promises) {
-  if (!is_write(job.operation) || planted(Bug::receipt_ignored)) return nullptr;
-  const Receipt* in_row = state.receipts.find(job.fingerprint);
-  return in_row != nullptr || planted(Bug::receipt_not_cached) ? in_row : promises.retired().find(job.fingerprint);
+  return is_write(job.operation) ? find_receipt(state, job.fingerprint, promises) : nullptr;
 }
 
 /// Returns the state of a key without a row. The row of any write within the retry window would still be there.
@@ -211,8 +217,44 @@ Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const R
   wire::AtomicResult result = result_of(state, job.operation, &receipt, time);
   if (!job.operation.has_program()) return result;
   auto replies = recall_replies(receipt, job.replies);
-  if (!replies) return fail(ErrorCode::in_doubt, "its reply was too long to be kept for a retry");
+  if (!replies) return fail(ErrorCode::in_doubt, reply_not_kept_message);
   result.value = *std::move(replies);
+  return result;
+}
+
+/// An answer must end its write. If a retry is not applied, an earlier attempt may still be on its way, and find the
+/// key changed. So the retry leaves a receipt all the same. It holds the answer, except for a long value.
+void record_unapplied(Register& state, const Job& job, const wire::AtomicResult& result) {
+  Receipt receipt{.fingerprint = unapplied_fingerprint(job.fingerprint),
+                  .version = result.version,
+                  .session = job.operation.session,
+                  .sequence = job.operation.sequence};
+  if (job.operation.has_program()) {
+    receipt.reply = store_replies(state.receipts, result.value);
+  } else if (result.value.size() <= unapplied_value_bytes_max && result.type == ValueType::string) {
+    ByteWriter out(varint_bytes_max + result.value.size());
+    out.varint(result.expires);
+    out.bytes(result.value);
+    receipt.reply = std::move(out).take();
+  }
+  state.receipts.add(std::move(receipt));
+}
+
+Result<wire::AtomicResult> repeat_unapplied(const Register& state, const Job& job, const Receipt& receipt,
+                                            const ClusterTime& time) {
+  wire::AtomicResult result = result_of(state, job.operation, nullptr, time);
+  if (job.operation.has_program()) {
+    auto replies = recall_replies(receipt, {});
+    if (!replies) return fail(ErrorCode::in_doubt, reply_not_kept_message);
+    result.value = *std::move(replies);
+    return result;
+  }
+  if (result.version == receipt.version || !changes(state, job.operation)) return result;
+  if (receipt.reply.empty()) return fail(ErrorCode::in_doubt, reply_not_kept_message);
+  ByteReader in(receipt.reply);
+  result = {.version = receipt.version, .expires = in.varint(), .now_ms = result.now_ms};
+  result.value = in.rest();
+  result.ttl_ms = time.time_left(result.expires);
   return result;
 }
 
@@ -230,11 +272,18 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& cont
       is_write(operation) && !operation.has_program() && (operation.ttl_ms > 0U || operation.queue_ms != 0);
   auto possible = check_time(state, sets_deadline, view.time);
   if (possible && earlier != nullptr) return repeat(state, job, *earlier, view.time);
+  if (possible && is_write(operation))
+    if (const Receipt* ended = find_receipt(state, unapplied_fingerprint(job.fingerprint), context.promises))
+      return repeat_unapplied(state, job, *ended, view.time);
   if (possible && is_write(operation)) possible = check_unapplied(state, job, context);
   if (possible && is_write(operation)) possible = check_capacity(state, operation, view.time);
   if (!possible) return std::unexpected(std::move(possible.error()));
   if (operation.kind == Operation::Kind::copy) return run_copy(state, job, context);
-  return operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, context);
+  auto result = operation.has_program() ? run_program(state, job, context) : apply(state, job, operation, context);
+  if (result && !result->applied && is_write(operation) && operation.retry_age_ms && !state.retiring &&
+      !planted(Bug::unapplied_retry_not_recorded))
+    record_unapplied(state, job, *result);
+  return result;
 }
 
 /// Brings the top of a row to the present, before any job runs.

@@ -14,8 +14,13 @@ using Operation = wire::AtomicOperation;
 
 inline bool is_write(const Operation& operation) { return operation.may_write(); }
 
+/// Returns how long the slowest link or disk that is still in working order takes for so many bytes.
+constexpr Duration slowest_transfer(std::size_t bytes) { return Duration(15us) * static_cast<Duration::rep>(bytes); }
+
 /// Identifies a write across retries. An id that is reused for another key or operation gives another fingerprint.
 std::uint64_t fingerprint_of(const Operation& operation, Token key);
+/// Returns the fingerprint of the receipt which says that the write has ended without being applied.
+constexpr std::uint64_t unapplied_fingerprint(std::uint64_t fingerprint) { return ~fingerprint; }
 
 /// Returns the version of a key without a row: at least `round`, which exceeds the versions of a swept key. It also
 /// follows the time, so that a cluster restored from a backup without the key is unlikely to repeat them.

@@ -48,6 +48,10 @@ bool only_prepares(const Batch& batch) {
          std::ranges::all_of(batch, [](const Job& job) { return job.operation.kind == Operation::Kind::prepare; });
 }
 
+Duration disk_time(std::size_t bytes, const port::View& view) {
+  return view.flow != nullptr ? 2 * view.flow->disk().window.time_for(bytes) : Duration();
+}
+
 void requeue_deferred(Batch& batch, Batch& queue) {
   const auto behind = queue.begin();
   for (auto next = batch.begin(); next != batch.end();)
@@ -116,9 +120,11 @@ void Proposer::send_prepares(Instance& instance, bool to_all, Step& step) {
   const auto ask = [&](NodeId node) {
     wire::AtomicPrepare prepare{
         instance.request, round.ballot.epoch, {}, round.ballot.round, round.promises.own_digest()};
-    prepare.fingerprints.reserve(2 * instance.batch.size());
+    prepare.fingerprints.reserve(3 * instance.batch.size());
     for (const Job& job : instance.batch) {
-      if (is_write(job.operation)) prepare.fingerprints.push_back(job.fingerprint);
+      if (is_write(job.operation))
+        prepare.fingerprints.insert(prepare.fingerprints.end(),
+                                    {job.fingerprint, unapplied_fingerprint(job.fingerprint)});
       if (job.operation.session != 0)
         prepare.fingerprints.push_back(session_fingerprint(instance.key, job.operation.session));
       if (job.subscribes && (node == step.self || !planted(Bug::subscribed_at_one)))
@@ -328,6 +334,9 @@ void Proposer::propose(Instance& instance, Register& state, BatchContext& contex
                    .context = round.promises.context(),
                    .sibling = to_sibling(state, step.view.ring.policy().compresses(instance.key.bucket()), &written_),
                    .may_use_reserve = may_use_reserve};
+  // Another round would only queue behind this one's write, and write the value again.
+  if (const std::size_t bytes = put.sibling.value.size(); !planted(Bug::large_round_restarted))
+    instance.timeout = instance.timeout + std::max(slowest_transfer(bytes), disk_time(bytes, step.view));
   // P1a binds this node's acceptor too, which may have promised a rival's ballot meanwhile.
   if (!acceptor_.accept_own(round.accept, std::move(put), step)) return retry(instance, step);
   step.out.notice(port::NoticeKind::atomic_proposed);

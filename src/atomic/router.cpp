@@ -30,8 +30,7 @@ std::size_t size_of(const port::AtomicRequest& request) { return bytes_of(reques
 /// Returns how long a proposer may be silent because of the request's size. A second proposer would duel with the
 /// first, and each of their rounds sends the value again.
 Duration transfer_allowance(const port::AtomicRequest& request) {
-  constexpr Duration per_byte = 15us;
-  return std::min(per_byte * static_cast<Duration::rep>(size_of(request)), *request.timeout / 2);
+  return std::min(slowest_transfer(size_of(request)), *request.timeout / 2);
 }
 
 bool seems_down(NodeId node, const port::View& view) {
@@ -125,6 +124,7 @@ void Router::read_and_subscribe(ring::Key key, Step& step) {
 
 void Router::forward(Route& route, Step& step) {
   route.since = step.view.now;
+  route.is_last_attempt = true;
   route.proposer = choose_proposer(route.request, route.tried, step);
   if (route.proposer == route.slow_proposer) route.slow_proposer = {};
   if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
@@ -218,8 +218,9 @@ void Router::on_message(NodeId from, wire::AtomicOutcome&& outcome, Step& step) 
     if (outcome.error || (is_write(operation) && !is_final(operation, outcome.result))) return;
   }
   if (outcome.error) return on_failure(route, *std::move(outcome.error), step);
-  // "Not applied" is no answer while an abandoned attempt could still apply the write.
-  if (route.unanswered > 0 && !is_final(route.request.operation, outcome.result))
+  // "Not applied" is no answer while an abandoned attempt could still apply the write. A retry's receipt prevents that.
+  const bool has_receipt = route.is_last_attempt && step.view.ring.policy().allows(ring::Feature::unapplied_receipts);
+  if (route.unanswered > 0 && !has_receipt && !is_final(route.request.operation, outcome.result))
     return refuse(route, {ErrorCode::in_doubt, no_answer}, step);
   answer(route, std::move(outcome.result), step);
 }
@@ -231,6 +232,7 @@ void Router::on_failure(Route& route, Error error, Step& step) {
   };
   if (error.code == ErrorCode::overloaded && is_worth_awaiting(route.slow_proposer)) {
     route.proposer = route.take_slow_proposer();
+    route.is_last_attempt = false;
     return;
   }
   // A second proposer would only add to an overload.

@@ -49,6 +49,7 @@ class Router {
     std::optional<Error> error{};
     bool in_doubt{};             ///< an attempt has ended so
     std::uint32_t unanswered{};  ///< abandoned attempts of a write, which may still be running
+    bool is_last_attempt{};      ///< the one at `proposer`
     bool is_held{};              ///< at the gate of its proposer
     bool was_held{};
 

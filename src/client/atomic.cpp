@@ -6,16 +6,6 @@
 namespace starling::api {
 namespace {
 
-/// Turns "not applied" into an error if an earlier attempt is in doubt: that one may be delayed, and find its condition
-/// true later. A condition on a version does not need this, because a version never returns.
-Callback<AtomicWritten> keeping_doubt(const Call& call, Callback<AtomicWritten> then) {
-  return [&call, then = std::move(then)](Result<AtomicWritten> written) mutable {
-    if (!written || written->applied || !call.in_doubt) return then(std::move(written));
-    then(Error{ErrorCode::in_doubt, Outcome::in_doubt,
-               "the write was not applied, but an earlier attempt got no answer and may still be applied"});
-  };
-}
-
 /// Sends an operation to the key's first reachable replica, where the operations of all clients share rounds.
 template <class T>
 void submit_atomic(auto& impl, const protocol::Method& method, Parameters parameters, const AtomicOptions& options,
@@ -32,9 +22,6 @@ void submit_atomic(auto& impl, const protocol::Method& method, Parameters parame
     call->session.emplace();
   }
   call->retry_age = options.retry_age;
-  if constexpr (std::same_as<T, AtomicWritten>) {
-    if (options.if_version.value_or(0) == 0) then = keeping_doubt(*call, std::move(then));
-  }
   impl.submit(std::move(call), std::move(then));
 }
 

@@ -71,10 +71,14 @@ void Dispatcher::start(std::unique_ptr<Call> call) {
     call->request.add(protocol::request_id, call->session->request_id());
   }
   if (call->watch_until) ++watches_;
+  Call& entered = enter(next_msgid(), std::move(call));
+  if (entered.retry_at <= entered.began || entered.retry_at <= Loop::now()) attempt(last_msgid_, entered);
+}
+
+std::uint32_t Dispatcher::next_msgid() {
   do ++last_msgid_;
   while (last_msgid_ == 0 || calls_.contains(last_msgid_));
-  Call& entered = enter(last_msgid_, std::move(call));
-  if (entered.retry_at <= entered.began || entered.retry_at <= Loop::now()) attempt(last_msgid_, entered);
+  return last_msgid_;
 }
 
 Call& Dispatcher::enter(std::uint32_t msgid, std::unique_ptr<Call> call) {
@@ -320,6 +324,11 @@ void Dispatcher::tick_call(std::uint32_t msgid, Call& call, Instant now) {
   std::string words = "the node did not answer in time";
   if (call.last_error && call.last_error->code == api::ErrorCode::overloaded)
     words += ", after this refusal: " + call.last_error->message;
+  // Only the answer to the last attempt ends a write: after an earlier "not applied", a retry could still apply.
+  if (call.effect == Effect::by_request_id) {
+    std::unique_ptr<Call> retried = take_out(msgid);
+    enter(msgid = next_msgid(), std::move(retried));
+  }
   on_attempt_failed(msgid, call, {api::ErrorCode::timed_out, call.unanswered(), std::move(words), {}});
 }
 

@@ -41,6 +41,7 @@ class Dispatcher final : private Endpoint::Listener {
   void on_answer(Endpoint& endpoint, const Connection::Answer& answer) override;
   void on_unusable(Endpoint& endpoint, const std::string& why) override;
 
+  std::uint32_t next_msgid();
   Call& enter(std::uint32_t msgid, std::unique_ptr<Call> call);
   std::unique_ptr<Call> take_out(std::uint32_t msgid);
   /// Sends it to a node, or leaves it waiting.

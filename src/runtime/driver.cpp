@@ -216,6 +216,7 @@ void Driver::step_all() {
 void Driver::tick() {
   const Instant now = loop_.now();
   lateness_.add(std::chrono::duration<double>(std::max(now - next_tick_, Duration::zero())).count());
+  if (now >= next_tick_ + tick_period) gateway_.last_pause = {next_tick_ - tick_period, now};
   next_tick_ = now + tick_period;
   log_.tick(now);
   security_.tick();

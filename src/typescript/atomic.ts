@@ -16,7 +16,7 @@ type Write<Names extends keyof AllOptions> = Options<Names | "idempotencyKey">;
 
 /** Returns the parts of a request that make it depend on a version. */
 export function ifVersion(version: number | undefined): Partial<Request> {
-  return version === undefined ? {} : { headers: { "if-match": `"${version}"` }, expectsVersion: version > 0 };
+  return version === undefined ? {} : { headers: { "if-match": `"${version}"` } };
 }
 
 /** Keys whose writes are ordered. They are separate from the plain keys of the same names. */

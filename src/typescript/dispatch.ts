@@ -3,7 +3,7 @@ import { Exchange, type Fetch, type Message } from "./http";
 import type { Node, Nodes } from "./nodes";
 import type { Throttle } from "./throttle";
 import { atLimit, backoff, type Limit, type Semaphore, sleep } from "./waiting";
-import { type AtomicWritten, type Batch, duration, type Query, withQuery } from "./wire";
+import { type Batch, duration, type Query, withQuery } from "./wire";
 
 /** An attempt that has failed, and is being repeated. */
 export type Retry = { method: string; url: string; error: StarlingError };
@@ -23,8 +23,6 @@ export interface Request extends Message {
   query?: Query;
   /** Makes it a write, and returns the id for all its attempts. */
   newId?: () => string | undefined;
-  /** The write expects a version that never returns, so a failed condition holds for late attempts too. */
-  expectsVersion?: boolean;
   /** The node may wait for a change until then. */
   waitsUntil?: number;
   /** The node may have to pass many keys. */
@@ -60,7 +58,7 @@ export class Dispatch<Reply> {
   /** Returns the reply, or throws Refused or InDoubt. Only a success ends the doubt about an earlier attempt. */
   async run(): Promise<Reply> {
     const { throttle, attemptTimeout } = this.cluster;
-    const { body, isScan, isUrgent, waitsUntil, expectsVersion } = this.request;
+    const { body, isScan, isUrgent, waitsUntil } = this.request;
     const { deadline, signal } = this.limit;
     const total = deadline - performance.now();
     this.#timeout = isScan ? total / 2 : attemptTimeout + (body?.length ?? 0) / SLOW_BYTES_PER_MS;
@@ -77,10 +75,7 @@ export class Dispatch<Reply> {
       const reply = await this.#attempt().finally(() => queues && throttle.release());
       if (reply) {
         throttle.onSuccess(needsToken);
-        const { current, applied } = reply as Partial<AtomicWritten>;
-        if (!this.#doubt || expectsVersion || !(current || applied === false)) return reply;
-        this.#error = new Refused("CONDITION_FAILED", "its retry was not applied, but a delayed attempt still may be");
-        break;
+        return reply;
       }
       const pause = backoff(this.#tried.length, this.#error?.retryAfter);
       if (!this.#isWorthRetrying() || performance.now() + pause >= lastStart.deadline) break;

@@ -83,12 +83,12 @@ export abstract class Keys<T> {
       for (let conflicts = 0; ; conflicts++) {
         const entry = await this.fetch(call, key, true);
         const readAt = performance.now();
-        const { values, context, ttl, version } = await this.#decode(call, entry);
+        const { values, context, ttl } = await this.#decode(call, entry);
         const value = await change(this.merged(key, values));
         const [old] = entry.values;
         const kept = old && { ttl: readAt + ttl - performance.now(), contentType: old.content_type };
         try {
-          await this.#put({ ...kept, ...call, context, ifVersion: version }, key, value);
+          await this.#put({ ...kept, ...call, context }, key, value);
           return value;
         } catch (error) {
           if (!hasCode(error, ["CONDITION_FAILED", "TOO_MANY_SIBLINGS"])) throw error;
@@ -138,14 +138,14 @@ export abstract class Keys<T> {
     return writtenOf(key, await this.scope.send(call, { ...this.#write(call, key), method: "PUT", body }));
   }
 
-  #write({ w, sloppy, ttl, context, contentType, ifVersion, idempotencyKey }: Call, key: string): Request {
+  #write({ w, sloppy, ttl, context, contentType, idempotencyKey }: Call, key: string): Request {
     // A caller who can merge gets siblings even in a bucket whose `conflicts` is `latest`.
     const replace = context === undefined || (this.scope.options.merge ? false : undefined);
     const query = { w, sloppy, ttl: duration(ttl), replace };
     const headers = { "starling-context": context ?? "", ...(contentType && { "content-type": contentType }) };
     if (/[^ -~]/.test(`${context}${contentType}`)) throw new TypeError("context and contentType must be ASCII");
     const path = pathOf(this.#route, key);
-    return withKey({ path, query, headers, newId: singleUseId, expectsVersion: Boolean(ifVersion) }, idempotencyKey);
+    return withKey({ path, query, headers, newId: singleUseId }, idempotencyKey);
   }
 }
 

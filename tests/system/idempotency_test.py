@@ -6,6 +6,7 @@ import http.client
 import json
 import pathlib
 import shutil
+import signal
 import subprocess
 import unittest
 import urllib.parse
@@ -60,6 +61,21 @@ class Keys(harness.SharedCluster):
             self.assertEqual([self.send(*claim)[0] for _ in range(2)], [412, 412])
             self.send("DELETE", target)
             self.assertEqual([self.send(*claim)[0] for _ in range(2)], [200, 200])
+
+    def test_an_attempt_that_waits_in_a_frozen_node_does_not_apply_after_its_retry_has_failed(self):
+        frozen, other, _ = self.members
+        for route in ("kv", "atomic"):
+            target = f"/v2/{route}/k?bucket={self.bucket}"
+            claim = "PUT", target, "ben", "a", {"If-None-Match": "*"}
+            send(other, "PUT", target, "ann")
+            with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.ExitStack() as thaw:
+                frozen.process.send_signal(signal.SIGSTOP)
+                thaw.callback(frozen.process.send_signal, signal.SIGCONT)
+                pool.submit(send, frozen, *claim)
+                harness.elapse(1, "the client gives its first attempt up")
+                self.wait_until(lambda: send(other, *claim)[0] == 412)
+                self.wait_until(lambda: send(other, "DELETE", target)[0] == 200)
+            self.assertEqual(send(other, "GET", target)[1].count(b"ben"), 0)
 
     def test_a_delete_that_found_nothing_spares_a_later_value(self):
         for target in ("/v1/kv/k", "/v1/atomic/a"):

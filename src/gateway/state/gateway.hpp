@@ -25,6 +25,10 @@ struct Caller {
 struct Gateway {
   std::function<WallTime()> wall_time = [] { return WallTime{}; };
   std::function<Instant()> now = [] { return Instant{}; };
+  /// The last time for which the process did not run. A request that is read at its end may be as old as its start.
+  struct Pause {
+    Instant since, until;
+  } last_pause;
   /// Draws upload ids, which must be unguessable: a node uses the system's generator.
   std::function<std::uint64_t()> random = [n = std::uint64_t{}]() mutable { return ++n; };
   /// Returns the name of a member that lacks the feature; empty if all have it.

@@ -16,6 +16,12 @@ struct IdempotencyRecord {
   std::uint64_t first_seen_ms{};  ///< no attempt of the write ran before this time
   Bytes upload{};                 ///< the id under which all attempts commit a streamed large value; else empty
   Bytes answer{};                 ///< from encode_answer(); empty until an attempt has succeeded
+
+  /// Returns the record which says that an attempt was answered at this time, and has not been applied.
+  static IdempotencyRecord of_unapplied(std::uint64_t fingerprint, std::uint64_t answered_ms) {
+    return {.fingerprint = fingerprint, .first_seen_ms = answered_ms};
+  }
+  bool is_of_unapplied() const { return attempt == 0 && answer.empty(); }
 };
 
 Bytes encode(const IdempotencyRecord& record);

@@ -53,7 +53,7 @@ IdempotentWrite::IdempotentWrite(Task& task, const IdempotencyKey& key, WriteTer
       partitions_(task.gateway().partitions()),
       record_key_(idempotency_record_key(record_name(task.guard().user(), key, terms_), terms_.deletes,
                                          terms_.key.token, partitions_)),
-      own_{.fingerprint = terms_.fingerprint, .attempt = task.gateway().random(), .upload = terms_.upload} {}
+      own_{.fingerprint = terms_.fingerprint, .attempt = task.gateway().random() | 1, .upload = terms_.upload} {}
 
 // --- The record ---
 
@@ -97,11 +97,25 @@ void IdempotentWrite::read_records(const Then<const Records&>& then) {
     for (const Bytes& value : read.values) {
       auto record = decode_idempotency_record(value);
       if (!record) return give_up({ErrorCode::in_doubt, "a newer release has had this write: send it to that node"});
+      if (record->is_of_unapplied() && !was_overtaken_by(*record)) continue;
+      if (record->is_of_unapplied())
+        return give_up({ErrorCode::in_doubt, "a later attempt of this write has been answered: send it again"});
       is_retry_ |= record->attempt != own_.attempt && !planted(Bug::repeat_taken_for_first);
       records.push_back(*std::move(record));
     }
     if (!answer_from(records)) then(records);
   });
+}
+
+/// A repeat that is sent after the answer runs again. An attempt that was waiting in this node by then must not.
+bool IdempotentWrite::was_overtaken_by(const IdempotencyRecord& unapplied) const {
+  constexpr std::uint64_t retry_ms_min = 100;  // no client retries sooner, but two clocks may differ by as much
+  const Gateway::Pause& pause = task_.gateway().last_pause;
+  const bool has_waited =
+      began_ >= pause.since && began_ <= pause.until + 1ms * retry_ms_min && pause.until != Instant();
+  const auto age_ms = elapsed_ms() + static_cast<std::uint64_t>(has_waited ? (began_ - pause.since) / 1ms : 0);
+  return unapplied.fingerprint == own_.fingerprint && age_ms >= retry_ms_min &&
+         time_.ago(age_ms) < unapplied.first_seen_ms && !planted(Bug::overtaken_attempt_runs);
 }
 
 bool IdempotentWrite::answer_from(const Records& records) {
@@ -179,10 +193,13 @@ void IdempotentWrite::end(Outcome&& outcome) {
   const Bytes answer = encode_answer(outcome, terms_.deletes);
   const bool is_open = is_retry_ || (failure != nullptr && meaning_of(failure->error.code).may_have_happened);
   if (answer.empty() && is_open) return done_(std::move(outcome));
-  // The context of a lone attempt covers only its own record, so its tombstone leaves that of any later attempt.
-  const port::PutRequest put =
-      answer.empty() ? port::PutRequest{.key = record_key_, .tombstone = true, .context = context_}
-                     : record_write(encode(IdempotencyRecord{.fingerprint = own_.fingerprint, .answer = answer}));
+  // The context of a lone attempt covers only its own record, so this write leaves that of any later attempt.
+  port::PutRequest put{.key = record_key_, .tombstone = true, .context = context_};
+  const bool depends_on_key = failure == nullptr || failure->error.code == ErrorCode::invalid;
+  if (!answer.empty())
+    put = record_write(encode(IdempotencyRecord{.fingerprint = own_.fingerprint, .answer = answer}));
+  else if (depends_on_key && task_.gateway().access.policy().allows(ring::Feature::unapplied_receipts))
+    put = record_write(encode(IdempotencyRecord::of_unapplied(own_.fingerprint, time_.earliest.unix_ms)));
   // If this fails, the next attempt is an ordinary retry.
   send(put, &port::PutRequest::w, [this, outcome](port::ClientReply&&) { done_(Outcome(outcome)); });
 }

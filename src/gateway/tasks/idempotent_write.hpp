@@ -18,7 +18,8 @@ namespace starling::gateway {
 /// 2. writes the record, with the time at which the write was first seen,
 /// 3. reads it again: of two concurrent attempts, at least one now sees the other,
 /// 4. runs the write, as a retry of that age unless it has seen no other attempt, and
-/// 5. stores the answer. If it was alone and is refused, it deletes the record instead.
+/// 5. stores the answer. If it was alone and is refused, it deletes the record instead. If its condition has failed, it
+///    leaves the time of that answer, for an earlier attempt that has yet to write its record.
 ///
 /// No attempt runs before its record is at a majority. So if a read finds no record, none has run before that read
 /// began, and the age is never too low. An attempt may stop after any step.
@@ -45,6 +46,7 @@ class IdempotentWrite final : public Task::State {
 
   /// Continues with the key's records, unless they decide the result.
   void read_records(const Then<const Records&>& then);
+  bool was_overtaken_by(const IdempotencyRecord& unapplied) const;
   bool answer_from(const Records& records);
   void announce(const Records& earlier);
   void confirm(const Records& present);

@@ -73,8 +73,6 @@ class Call:
 
     def finish(self, now: float, result: Any = None, error: Optional[Error] = None) -> None:
         """Sets the outcome. A write that was in doubt once stays in doubt, unless a later attempt succeeded."""
-        if self.request.may_apply_late and isinstance(result, dict) and result.get("applied") is False:
-            error = self.in_doubt
         if error and self.is_retry:
             message = error.message
             if not isinstance(error, InDoubt):

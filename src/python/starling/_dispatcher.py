@@ -78,9 +78,7 @@ class Dispatcher:
             return call.finish(now, error=Refused("INVALID", f"a request has at most {megabytes} MiB: use upload()"))
         if call.in_doubt and call.request.retry is Retry.NEVER:
             return call.finish(now, error=call.in_doubt)
-        self._last_msgid = self._last_msgid % (protocol.PING - 1) + 1
-        self._calls[self._last_msgid] = call
-        self._advance(self._last_msgid, call, now)
+        self._advance(self._enter(call), call, now)
         self._refresh_ring_if_due(now)
 
     # Events from the driver.
@@ -148,6 +146,12 @@ class Dispatcher:
         self._refresh_ring_if_due(now)
 
     # Attempts.
+
+    def _enter(self, call: Call) -> int:
+        """Gives the call a new msgid."""
+        self._last_msgid = self._last_msgid % (protocol.PING - 1) + 1
+        self._calls[self._last_msgid] = call
+        return self._last_msgid
 
     def _advance_waiting(self, now: float) -> None:
         for msgid, call in list(self._calls.items()):
@@ -236,6 +240,9 @@ class Dispatcher:
     def _attempt_timed_out(self, msgid: int, call: Call, node: Node, now: float) -> None:
         is_silent = node.last_received <= call.attempt_started
         self._attempt_failed(msgid, call, call.unanswered("TIMED_OUT", f"{node} did not answer in time"), now)
+        # Only the answer to the last attempt ends a write: after an earlier "not applied", a retry could still apply.
+        if call.request.retry is Retry.BY_REQUEST_ID and msgid in self._calls:
+            self._enter(self._calls.pop(msgid))
         if is_silent:
             self._disconnect(node, "the node has stopped answering", now)
 

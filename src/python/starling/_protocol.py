@@ -99,7 +99,6 @@ class Request(NamedTuple):
     request_id: RequestId = 0
     context: bytes = b""
     features: Tuple[str, ...] = ()  # the node must list them in hello, since older releases ignore unknown options
-    may_apply_late: bool = False  # a delayed attempt could meet the condition that its retry has failed
     ignores_zone: bool = False  # the clients of all zones ask the same replica
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     waits: bool = False  # the node may stay silent until the call's deadline; its result is None then
@@ -172,9 +171,8 @@ def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: An
             options["request_id"] = request_id.session_id
     elif method.target == "replica":
         token = (collection_token_of if is_item else token_of)(bucket, params[0])
-    may_apply_late = is_atomic and not own.get("if_version")
     return Request(name, pack([*params, options]), _RETRIES[method.effect], token, method.target, request_id, context,
-                   features, may_apply_late, ignores_zone=is_atomic)
+                   features, ignores_zone=is_atomic)
 
 
 def raw(name: str, params: Tuple[Any, ...] = ()) -> Request:

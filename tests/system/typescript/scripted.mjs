@@ -45,10 +45,10 @@ test("retries stay within their budget", async (t) => {
   ok(attempts <= 100 + 100 + 20, `${attempts} attempts`);
 });
 
-test("a failed condition ends the doubt only if it names a version", async (t) => {
+test("a failed condition of a retry ends the doubt", async (t) => {
   const failed = failure("CONDITION_FAILED", { current: { value: { text: "other" }, version: 8 } });
   const db = new Client(await play(t, ({ retry_age }) => (retry_age ? failed : failure("IN_DOUBT"))));
-  await rejects(db.atomic.put("k", "v", { ifVersion: 0 }), { name: "InDoubt", message: /retry was not applied/ });
+  equal((await db.atomic.put("k", "v", { ifVersion: 0 })).applied, false);
   equal((await db.atomic.put("k", "v", { ifVersion: 7 })).value, "other");
 });
 

@@ -136,15 +136,25 @@ TEST_CASE("an atomic write stays in doubt when its retry is refused") {
   CHECK(repeated.error().outcome == api::Outcome::in_doubt);
 }
 
-TEST_CASE("a failed condition settles a doubt only if it cannot become true again") {
+TEST_CASE("the failed condition of a retry settles the doubt") {
   ScriptedNode script({"IN_DOUBT", held_by_other, "IN_DOUBT", held_by_other});
   api::Client client = client_of({script.node.address()});
   api::AtomicKeys atomic(client);
-  const auto created = atomic.put("k", "v", {.if_absent = true});
-  REQUIRE_FALSE(created);
-  CHECK(created.error().outcome == api::Outcome::in_doubt);
   CHECK_FALSE(atomic.put("k", "v", {.if_version = 4}).value().applied);
   CHECK_FALSE(atomic.put("k", "v", {.if_absent = true}).value().applied);
+}
+
+TEST_CASE("the late answer to a write is not taken for the answer to its retry") {
+  std::atomic<int> attempts{};
+  FakeNode node("a", [&](std::string_view, wire::Reader) {
+    const bool is_first = attempts++ == 0;
+    if (is_first) std::this_thread::sleep_for(700ms);
+    const auto bytes = nlohmann::json::to_msgpack(nlohmann::json::parse(is_first ? held_by_other : applied_as_9));
+    return FakeNode::Reply{"\xc0" + Bytes(bytes.begin(), bytes.end())};
+  });
+  api::Client client = client_of({node.address()}, {.timeout = 60s, .attempt_timeout = 400ms});
+  const auto written = api::AtomicKeys(client).put("k", "v", {.if_absent = true});
+  CHECK(written.value().applied == (attempts > 1));
 }
 
 TEST_CASE("a lock waits for its holder, and is released by version") {

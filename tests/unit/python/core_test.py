@@ -10,7 +10,7 @@ from fake_cluster import LOST, SILENCE, FakeCluster, error
 
 import msgpack
 import starling
-from starling import _errors, _node, _placement, _protocol, _values
+from starling import _atomic, _errors, _node, _placement, _protocol, _values
 from starling._operations import Scan, key_of
 
 DOCS = pathlib.Path(__file__).resolve().parent.parent.parent.parent / "docs"
@@ -187,6 +187,19 @@ class Outcomes(unittest.TestCase):
             self.assertEqual(cluster.run(cluster.ops.get("k", None)), b"v")
             cluster.now += 1
         self.assertEqual(cluster.closed, ["a:1"])
+
+    def test_late_answer_to_a_write_is_not_taken_for_that_to_its_retry(self):
+        cluster = FakeCluster(lambda *_: SILENCE)
+        [call] = next(_atomic.put(cluster.ops, "k", "ours", if_absent=True))
+        cluster.dispatcher.start(call, cluster.now)
+        cluster.apply_effects()
+        [node] = cluster.open
+        cluster.dispatcher.received(node, msgpack.packb([1, 999, None, None]), cluster.now + 0.01)  # it is not silent
+        while len(cluster.requests) < 2:
+            cluster.tick()
+        self.assertEqual(cluster.closed, [])
+        cluster.dispatcher.received(node, msgpack.packb([1, 1, None, {"applied": False, "version": 5}]), cluster.now)
+        self.assertFalse(call.done)
 
     def test_slowly_arriving_response_does_not_time_out(self):
         cluster = FakeCluster(lambda *_: SILENCE)

@@ -131,11 +131,11 @@ class AtomicKeys(unittest.TestCase):
             request_id = caught.exception.request_id
         self.assertEqual((request_id, replies), (7, []))
 
-    def test_only_an_outdated_version_settles_a_doubt_without_applying(self):
+    def test_the_failed_condition_of_a_retry_settles_the_doubt(self):
         replies = [{"applied": False, "version": 5, "value": b"theirs"}, LOST] * 2
         cluster = FakeCluster(lambda *_: replies.pop())
         self.assertFalse(cluster.run(_atomic.put(cluster.ops, "k", "ours", if_version=4)))
-        self.assertRaises(starling.InDoubt, cluster.run, _atomic.put(cluster.ops, "k", "ours", if_absent=True))
+        self.assertFalse(cluster.run(_atomic.put(cluster.ops, "k", "ours", if_absent=True)))
 
     def test_a_failed_condition_is_false_and_has_the_present_value(self):
         cluster = FakeCluster(lambda *_: {"applied": False, "version": 5, "value": b"theirs"})

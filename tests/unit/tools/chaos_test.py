@@ -18,22 +18,10 @@ from chaos.faults.schedule import rounds
 from chaos.history import History, records
 from chaos.workloads import steps, values
 from chaos.workloads.session import Session
-from lab.network import Endpoint
 
 
 def first_rounds(faults, seed, count):
     return list(itertools.islice(rounds(faults, seed), count))
-
-
-class Attribution(unittest.TestCase):
-    def test_only_a_doubt_that_outlasts_its_retry_names_the_node_of_that_attempt(self):
-        silent = "10.0.0.5:47 did not answer in time"
-        driver = mock.Mock(node=None, retries=[Retry("atomic.put", 1, True, f"TIMED_OUT {silent}")])
-        driver.target.endpoints.return_value = [Endpoint("10.0.0.5", 4, 3), Endpoint("10.0.0.5", 47, 4)]
-        session = Session(0, "atomic", driver, mock.Mock(now=lambda: 2, time_of=lambda at: at), 1)
-        for last, node in (({"outcome": "in_doubt", "error": f"IN_DOUBT {silent}"}, 4), ({"outcome": "done"}, None),
-                           ({"outcome": "in_doubt", "error": "IN_DOUBT no quorum"}, None)):
-            self.assertEqual([attempt.get("node") for attempt in session.attempts("atomic.put", 0, last)], [node] * 2)
 
 
 class Schedule(unittest.TestCase):

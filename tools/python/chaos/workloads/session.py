@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import random
-import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -57,12 +56,6 @@ class Session:
                                  "outcome": failed_outcome(op, retry.in_doubt)})
                 began = ended
         node = {} if self.driver.node is None else {"node": self.driver.node}
-        message = last.get("error", "").partition(" ")[2]
-        if op.startswith("atomic.") and last["outcome"] == "in_doubt" and message and any(
-                attempt["error"].endswith(message) for attempt in attempts):
-            # The retry was not applied, so the outcome is that of the attempt in doubt, at the node that it names.
-            node = next(({"node": endpoint.node} for endpoint in self.driver.target.endpoints(self.driver.listener)
-                         if re.search(rf"{re.escape(str(endpoint))}\b", message)), node)
         return [{**attempt, **node} for attempt in (*attempts, {"began": began, "ended": self.history.now(), **last})]
 
     def nodes(self, placement: Placement, op: str, key: str, sloppy: bool) -> Fields:
