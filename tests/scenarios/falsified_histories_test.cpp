@@ -143,6 +143,94 @@ TEST_CASE("the checker rejects a retry that applies again after newer writes") {
   }
 }
 
+Instant second(int number) { return Instant{1s * number}; }
+
+/// Returns a done majority operation that begins at this second, and takes one.
+Op done_at(int began, Op op = {}) {
+  op.strength = Op::Strength::majority;
+  op.began = second(began);
+  op.ended = second(began + 1);
+  op.outcome = Outcome::done;
+  op.attempts = {{0, op.began, op.ended, Outcome::done}};
+  return op;
+}
+
+TEST_CASE("the checker rejects reads that go on alternating between two overwrites, although one was retried") {
+  for (const OpId retried : {0U, 1U}) {
+    History history{{done_at(0, {.kind = a_put, .replace = true}), done_at(0, {.kind = a_put, .replace = true})}};
+    history.ops[retried].attempts.insert(history.ops[retried].attempts.begin(), {0, {}, {}, Outcome::in_doubt});
+    for (int minute = 1; minute <= 10; ++minute) {
+      history.ops.push_back(done_at(60 * minute));
+      history.ops.back().values = {static_cast<OpId>(minute % 2)};
+      if (minute == 3) CHECK(check(history).empty());
+    }
+    CHECK_FALSE(check(history).empty());
+  }
+}
+
+TEST_CASE("a write in doubt that nobody has read excuses only a few changes between two overwrites") {
+  const Op overwrite = done_at(0, {.kind = a_put, .replace = true});
+  History history{{overwrite, overwrite, overwrite}};
+  history.ops[2].attempts[0].outcome = history.ops[2].outcome = Outcome::in_doubt;
+  for (int minute = 1; minute <= 10; ++minute) {
+    history.ops.push_back(done_at(60 * minute));
+    history.ops.back().values = {static_cast<OpId>(minute % 2)};
+  }
+  CHECK_FALSE(check(history).empty());
+}
+
+TEST_CASE("the checker rejects a retried put in doubt that a majority reads again after an hour") {
+  History history{{done_at(0, {.kind = a_put, .ttl = 10s}), done_at(3), done_at(3600)}};
+  history.ops[0].outcome = Outcome::in_doubt;
+  history.ops[0].attempts.assign(2, {0, second(0), second(1), Outcome::in_doubt});
+  history.ops[1].values = history.ops[2].values = {0};
+  Ending ending;
+  ending.calm.add(second(0), second(4000));
+  CHECK_FALSE(check(history, ending).empty());
+}
+
+TEST_CASE("the checker rejects a put in doubt that is read for longer than the TTLs of all its attempts") {
+  for (const std::size_t attempts : {1U, 2U}) {
+    History history{{done_at(0, {.kind = a_put, .ttl = 10s})}};
+    history.ops[0].outcome = Outcome::in_doubt;
+    history.ops[0].attempts.assign(attempts, {0, second(0), second(1), Outcome::in_doubt});
+    for (int minute = 1; minute <= 10; ++minute) {
+      history.ops.push_back(done_at(60 * minute));
+      history.ops.back().values = {0};
+      if (history.ops.size() == 1 + attempts) CHECK(check(history).empty());
+    }
+    CHECK_FALSE(check(history).empty());
+  }
+}
+
+AtomicOp atomic_at(int began, AtomicOp op, Outcome outcome = Outcome::done) {
+  op.attempts = {{0, second(began), second(began + 1), outcome}};
+  return op;
+}
+
+TEST_CASE("the checker judges the TTL of an atomic write in doubt from when it was read") {
+  const AtomicOp put = atomic_at(0, {.kind = AtomicOp::Kind::put, .value = "v", .ttl = 10s}, Outcome::in_doubt);
+  const auto read = [](int began) { return atomic_at(began, {.answer = {.found = true, .value = "v"}}); };
+  CHECK(check_linearizable({put, read(3600), read(3605)}).empty());
+  CHECK_FALSE(check_linearizable({put, read(3600), read(3660)}).empty());
+  CHECK_FALSE(check_linearizable({put, read(2), atomic_at(4, {.answer = {.found = false}})}).empty());
+  const AtomicOp add = atomic_at(0, {.kind = AtomicOp::Kind::add, .addend = 1, .ttl = 10s}, Outcome::in_doubt);
+  const auto count = [](int began) { return atomic_at(began, {.answer = {.found = true, .value = "1"}}); };
+  CHECK(check_linearizable({add, count(100), count(105)}).empty());
+  CHECK_FALSE(check_linearizable({add, count(3), count(100)}).empty());
+}
+
+TEST_CASE("the checker rejects a listing that shows another value under a version") {
+  const auto put = [](Bytes value) {
+    return atomic_at(0, {.kind = AtomicOp::Kind::put, .value = std::move(value)}, Outcome::in_doubt);
+  };
+  const auto read = [](int began, Bytes value, bool listed) {
+    return atomic_at(began, {.answer = {.found = true, .value = std::move(value), .version = 7}, .listed = listed});
+  };
+  const auto found = check_linearizable({put("ann"), put("ben"), read(5, "ann", true), read(9, "ben", false)});
+  CHECK(std::ranges::count(found, "versions", &Violation::rule) == 1);
+}
+
 /// Random operations on one atomic key, each followed by a read and a listing.
 struct AtomicSequence : Scene {
   explicit AtomicSequence(std::uint64_t seed) : Scene(seed, 3, {}, EngineKind::memory) {
@@ -187,11 +275,6 @@ TEST_CASE("the checker rejects each falsified read and listing of an atomic key"
       for (const AtomicOp& op : history) values.insert(op.answer.value);
       values.erase(right);
       for (const auto& value : values) {
-        // A write in doubt may take effect even after its retry was answered as not applied.
-        const auto may_apply_late = [&](const AtomicOp& op) {
-          return seed % 2 == 0 && op.kind != AtomicOp::Kind::get && !op.answer.applied;
-        };
-        if (std::any_of(history.begin(), history.begin() + static_cast<std::ptrdiff_t>(read), may_apply_late)) break;
         AtomicHistory wrong = history;
         wrong[read].answer = {.found = value.has_value(), .value = value};
         CHECK_MESSAGE(!check_linearizable(wrong).empty(), "seed " << seed << ", read " << read);

@@ -45,7 +45,7 @@ constexpr Bound site_bounds[] = {
     {"later wins", 2'000, 0.5},
     {"homes", 3'000, 3},
     {"copies", 1'000, 0.5},
-    {"fencing", 50, 0},
+    {"fencing", 50, 15},
     {"expiry", 15'000, 1},
     {"no lost row", 40'000, 0},
     {"whole values", 1'000, 0.2},

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <map>
 
+#include "causal/retry_record.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/end_rules.hpp"
 #include "sim/check/key_history.hpp"
@@ -17,16 +18,22 @@ namespace starling::sim {
 
 namespace {
 
+/// A site marks its retry records and attempts by itself. A copy from a backup or a link names no replaced writes.
+bool are_same_write(causal::Sibling a, causal::Sibling b, bool has_sites) {
+  if (has_sites) a.flags |= causal::write_replaced_flag;
+  if (has_sites) b.flags |= causal::write_replaced_flag;
+  if (a.replaces.empty() || b.replaces.empty()) a.replaces = b.replaces;
+  return a == b;
+}
+
 /// Rule 6, on what is there in the end: a dot names one write of one key.
-void check_dots(const std::vector<Holding>& holdings, Verdict& verdict) {
+void check_dots(const std::vector<Holding>& holdings, bool has_sites, Verdict& verdict) {
   std::map<causal::Dot, std::pair<const Holding*, const causal::Sibling*>> named;
   for (const Holding& holding : holdings) {
     for (const causal::Sibling& sibling : holding.object.siblings) {
       const auto [first, fresh] = named.try_emplace(sibling.dot, &holding, &sibling);
       const auto [other, known] = first->second;
-      // A site marks its retry records by itself.
-      const bool is_same = *known == sibling || (other->site != holding.site && known->tombstone && sibling.tombstone);
-      if (fresh || (other->key == holding.key && is_same)) continue;
+      if (fresh || (other->key == holding.key && are_same_write(*known, sibling, has_sites))) continue;
       verdict.report("no dot twice", holding.key,
                      fmt::format("dot {} of actor {} is one write on {} and another on {}", sibling.dot.n,
                                  to_string(sibling.dot.actor), host_label(other->site, other->host),
@@ -38,7 +45,7 @@ void check_dots(const std::vector<Holding>& holdings, Verdict& verdict) {
 }  // namespace
 
 void check(const History& history, const Ending& ending, Verdict& verdict) {
-  check_dots(ending.holdings, verdict);
+  check_dots(ending.holdings, ending.sites.size() > 1, verdict);
   std::map<std::size_t, std::vector<OpId>> by_key;
   for (OpId id = 0; id < history.ops.size(); ++id) by_key[history.ops[id].key].push_back(id);
   std::map<std::size_t, std::vector<Holding>> held;

@@ -12,6 +12,7 @@ std::vector<causal::Sibling> live(const causal::Object& object) {
   std::vector<causal::Sibling> siblings;
   for (const causal::Sibling& sibling : object.siblings)
     if (!sibling.tombstone) siblings.push_back(sibling);
+  for (causal::Sibling& sibling : siblings) sibling.replaces = {};  // a link or a backup leaves them out
   return siblings;
 }
 

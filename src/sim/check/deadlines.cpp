@@ -8,7 +8,7 @@ namespace {
 
 /// Returns whether a site may have acted on a deadline without waiting for `write`, and the read may reflect that.
 bool may_be_outrun(const KeyHistory& key, OpId write, Instant deadline, const Op& read, Exemptions allowed) {
-  if (key.linkage().may_be_undone(key.op(write), read.ended)) return true;
+  if (key.linkage().may_be_undone(key.op(write), read.ended, allowed)) return true;
   for (SiteIndex site = 0; site < key.sites(); ++site)
     if (site != key.op(write).site && !key.linkage().is_awaited({key.op(write).site, site}, deadline, read.ended) &&
         key.linkage().earliest_arrival({site, read.site}, deadline) <= read.ended &&
@@ -52,10 +52,33 @@ class Lifetime {
   /// Returns whether every node finds in this interval that the deadline of `id` has passed.
   bool is_past(OpId id, Instant from, Instant to) const {
     const Op& source = key_.op(id);
+    if (!source.ttl) return false;
     const Instant set_by = key_.lands_by(id, allowed_);
-    return source.ttl && set_by != unbounded &&
-           from >
-               set_by + *source.ttl + clocks_.late(source.began, set_by, allowed_) + clocks_.late(from, to, allowed_);
+    return is_past(source, set_by == unbounded ? last_attempt_landed_by(id) : set_by, from, to);
+  }
+  bool is_past(const Op& source, Instant set_by, Instant from, Instant to) const {
+    return set_by != unbounded && from > set_by + *source.ttl + clocks_.late(source.began, set_by, allowed_) +
+                                             clocks_.late(from, to, allowed_);
+  }
+
+  /// Each attempt of a put in doubt can land at any time, but only once. And once a majority has read one, the nodes
+  /// recognise those that come minutes later. Returns by when the reads have ruled out further ones, or `unbounded`.
+  Instant last_attempt_landed_by(OpId id) const {
+    constexpr Duration unnoticed_delay_max = 2min;
+    const Op& put = key_.op(id);
+    if (!key_.touches().empty() || key_.may_repeat(id, allowed_)) return unbounded;
+    std::size_t landed = 0;
+    Instant landed_by = unbounded, recognised_from = unbounded;
+    for (const OpId other : key_.reads()) {
+      const Op& read = key_.op(other);
+      if (read.reader != Op::Reader::client || !read.values.contains(id)) continue;
+      if (read.strength != Op::Strength::one && !read.scanned)
+        recognised_from = std::min(recognised_from, std::max(read.ended, put.ended) + unnoticed_delay_max);
+      if (landed > 0 && !is_past(put, landed_by, read.began, read.ended)) continue;
+      landed_by = read.ended;
+      if (++landed == put.copies_max()) return std::min(landed_by, recognised_from);
+    }
+    return recognised_from;
   }
 
   /// Returns whether a touch that ended before `by` has certainly replaced the deadline that `source` gave.

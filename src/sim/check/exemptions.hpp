@@ -22,6 +22,7 @@ enum class Exemption : std::uint8_t {
   wrong_clocks,
   unnoticed_rollback,
   reissued_dot,
+  site_rollback,
 
   node_impaired,
   no_quorum,
@@ -49,7 +50,7 @@ inline constexpr auto exemption_table = std::to_array<ExemptionRow>({
     {Exemption::write_in_doubt, "write_in_doubt",
      "A write in doubt may have been stored, or may still take effect at any later time."},
     {Exemption::late_attempt, "late_attempt",
-     "If the first attempt was stranded on one replica, a read may briefly show A again."},
+     "A read may then briefly show A again, until that replica next exchanges the key with another replica."},
     {Exemption::own_request_id, "own_request_id",
      "With such an id and no context, a late attempt cannot be told from a second write, so it stays."},
     {Exemption::unfinished_upgrade, "unfinished_upgrade",
@@ -68,6 +69,7 @@ inline constexpr auto exemption_table = std::to_array<ExemptionRow>({
      "A replica that does not notice its rollback answers as if the lost writes had never reached it."},
     {Exemption::reissued_dot, "reissued_dot",
      "The node may give a new write the id of a lost write that no other node has seen."},
+    {Exemption::site_rollback, "site_rollback", "A site that returns to a snapshot loses what it had received since."},
 
     {Exemption::node_impaired, "node_impaired", "The node that you ask has been serving for 3 s"},
     {Exemption::no_quorum, "no_quorum", "Enough replicas for the request's quorum have been serving for 3 s"},

@@ -8,6 +8,7 @@
 #include "base/byte_stream.hpp"
 #include "base/compression.hpp"
 #include "base/random.hpp"
+#include "causal/attempts.hpp"
 #include "causal/visibility.hpp"
 
 namespace starling::sim {
@@ -52,8 +53,9 @@ std::size_t quorum_of(Op::Strength strength, std::size_t replicas) {
   return replicas;
 }
 
-bool Op::may_be_twice() const {
-  return hedged || std::ranges::count_if(attempts, [](const Attempt& a) { return a.outcome != Outcome::refused; }) > 1;
+std::size_t Op::copies_max() const {
+  const auto sent = std::ranges::count_if(attempts, [](const Attempt& a) { return a.outcome != Outcome::refused; });
+  return sent > 1 || hedged ? 2 * static_cast<std::size_t>(sent) : 1;  // a node may repeat each of them
 }
 
 Bytes History::key_name(std::size_t key) { return fmt::format("{}{}", key_prefix, key); }
@@ -89,7 +91,8 @@ void History::record_value(Op& read, const Bytes& value) const {
 }
 
 void History::record_values(Op& read, const causal::Object& state) const {
-  for (const causal::Sibling& sibling : state.siblings)
+  const causal::Object shown = causal::without_attempts(state);
+  for (const causal::Sibling& sibling : shown.siblings)
     if (causal::is_value(sibling)) record_value(read, sibling.value);
   read.repeats = false;
 }

@@ -88,7 +88,9 @@ struct Op {
   /// Returns whether it replaces all that the node finds: an overwrite, or a delete without a context.
   bool replaces_all() const { return replace || unread; }
   /// Several attempts may have left a value each, of which a reader is shown one.
-  bool may_be_twice() const;
+  bool may_be_twice() const { return copies_max() > 1; }
+  /// Returns how many values its attempts can have left.
+  std::size_t copies_max() const;
 };
 
 std::size_t quorum_of(Op::Strength strength, std::size_t replicas);

@@ -26,7 +26,7 @@ KeyHistory::KeyHistory(const History& history, std::vector<OpId> ids, const Endi
 
 bool KeyHistory::is_shown_locally(const Op& read, const Op& write, Exemptions allowed) const {
   return read.site == write.site && sites_[read.site].is_shown_to(read, write, allowed) &&
-         !linkage().may_be_undone(write, read.ended);
+         !linkage().may_be_undone(write, read.ended, allowed);
 }
 
 const std::vector<Op>& KeyHistory::copies_of(OpId write, Exemptions allowed) const {
@@ -63,7 +63,12 @@ bool KeyHistory::is_shown_to(const Op& read, OpId write, Exemptions allowed) con
 }
 
 bool KeyHistory::may_repeat(OpId write, Exemptions allowed) const {
-  return op(write).unrecognised && allowed.has(*op(write).unrecognised) && op(write).may_be_twice();
+  const Op& one = op(write);
+  if (!one.may_be_twice()) return false;
+  if (one.unrecognised && allowed.has(*one.unrecognised)) return true;
+  // A site's snapshot can hold the first attempt, and lack the retry with its record.
+  const Op start{.began = one.began, .ended = one.began, .site = one.site};
+  return linkage().may_be_undone(one, unbounded, allowed) && !linkage().may_be_undone(start, unbounded, allowed);
 }
 
 Instant KeyHistory::lands_by(OpId id, Exemptions allowed) const {

@@ -278,13 +278,35 @@ void check_key(const AtomicHistory& history, std::span<const OpId> ids, const At
                  evidence(history, ids, steps, dead_end));
 }
 
+/// Reports a version under which two values were shown. No order explains that either, but this names the cause.
+/// check_key() counts these operations.
+void check_versions(const AtomicHistory& history, std::span<const OpId> ids, const AtomicTolerance& tolerance,
+                    Verdict& verdict) {
+  std::map<std::uint64_t, std::pair<OpId, BytesView>> first_shown;
+  for (const OpId id : ids) {
+    const AtomicOp& op = history[id];
+    const bool has_written = op.kind == AtomicOp::Kind::put && op.answer.applied;
+    if (op.outcome() != Outcome::done || op.answer.version.value_or(0) == 0 || !(has_written || op.answer.value))
+      continue;
+    const BytesView value = has_written ? op.value : *op.answer.value;
+    if (op.ended() > tolerance.judged_until(op.key, Exemptions::all())) continue;
+    const auto [other, shown] = first_shown.try_emplace(*op.answer.version, id, value).first->second;
+    if (shown != value)
+      verdict.report("versions", op.key, fmt::format("#{} and #{} have different values under one version", other, id),
+                     {other, id});
+  }
+}
+
 }  // namespace
 
 void check_linearizable(const AtomicHistory& history, const AtomicTolerance& tolerance, Verdict& verdict,
                         std::size_t effort_max) {
   std::map<std::size_t, std::vector<OpId>> by_key;
   for (OpId id = 0; id < history.size(); ++id) by_key[history[id].key].push_back(id);
-  for (const auto& [key, ids] : by_key) check_key(history, ids, tolerance, effort_max, verdict);
+  for (const auto& [key, ids] : by_key) {
+    check_key(history, ids, tolerance, effort_max, verdict);
+    check_versions(history, ids, tolerance, verdict);
+  }
 }
 
 std::vector<Violation> check_linearizable(const AtomicHistory& history, const AtomicTolerance& tolerance,

@@ -36,10 +36,10 @@ Instant Linkage::exchanged_by(Instant event) const {
   return last;
 }
 
-bool Linkage::may_be_undone(const Op& write, Instant by) const {
-  return std::ranges::any_of(rollbacks, [&](const Rollback& one) {
-    return one.site == write.site && write.ended >= one.since && write.began <= one.until && one.until <= by;
-  });
+bool Linkage::may_be_undone(const Op& write, Instant by, Exemptions allowed) const {
+  return allowed.has(Exemption::site_rollback) && std::ranges::any_of(rollbacks, [&](const Rollback& one) {
+           return one.site == write.site && write.ended >= one.since && write.began <= one.until && one.until <= by;
+         });
 }
 
 }  // namespace starling::sim

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/check/exemptions.hpp"
 #include "sim/check/history.hpp"
 
 namespace starling::sim {
@@ -38,7 +39,7 @@ struct Linkage {
   /// Returns when each link has completed a wait that began after the event, or `unbounded`.
   Instant exchanged_by(Instant event) const;
   /// Returns whether a rollback may have taken the write from its site by then.
-  bool may_be_undone(const Op& write, Instant by) const;
+  bool may_be_undone(const Op& write, Instant by, Exemptions allowed) const;
 
   std::set<Route> links{};
   std::vector<Period> cuts{};     ///< nothing arrived; ordered by their start

@@ -12,6 +12,9 @@ namespace starling::sim {
 
 namespace {
 
+/// The times within which replicas exchange a key.
+constexpr Duration read_repair = 1s, read_repair_under_faults = 10s, anti_entropy = 20min;
+
 /// Returns whether the put has certainly been replaced, or has expired, when the read begins.
 bool is_gone(const KeyHistory& key, OpId put, const Op& read, Exemptions allowed) {
   return find_replacement(key, put, read, allowed) || has_expired(key, put, read, allowed);
@@ -40,7 +43,6 @@ bool involves_other_site(const KeyHistory& key, OpId put, const Op& read) {
 /// Returns whether an attempt of a put that is gone can still be stranded on a replica. That ends with the replica's
 /// next exchange of the key: by the repair after a read that asks it, or else by anti-entropy.
 bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions allowed) {
-  constexpr Duration read_repair = 1s, read_repair_under_faults = 10s, anti_entropy = 20min;
   const Op& put = key.op(id);
   if (!allowed.has(Exemption::late_attempt) || !put.may_be_twice()) return false;
   const bool has_crossed = key.sites() > 1 && involves_other_site(key, id, read);
@@ -58,7 +60,8 @@ bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions 
         earlier.values.contains(id) && !may_show_retry;  // the stranded attempt, so it asked that replica
     // The site that can tell that both attempts are one write must get this one, and answer.
     if (has_crossed)
-      return shows && is_gone(key, id, earlier, allowed) && !key.linkage().may_be_undone(earlier, read.ended) &&
+      return shows && is_gone(key, id, earlier, allowed) &&
+             !key.linkage().may_be_undone(earlier, read.ended, allowed) &&
              key.linkage().exchanged_by(key.linkage().exchanged_by(earlier.ended + read_repair_under_faults)) <
                  read.began;
     const bool repairs = earlier.reader == Op::Reader::client && !earlier.scanned && earlier.began > put.ended &&
@@ -67,6 +70,35 @@ bool may_be_stranded(const KeyHistory& key, OpId id, const Op& read, Exemptions 
                              (repairs && key.calm(read.site).covers(earlier.began - read_repair, earlier.ended + read_repair));
     return is_repaired && is_gone(key, id, earlier, allowed);
   });
+}
+
+/// Returns whether the read may show the overwrite `put`, which had lost to `winner` in the read `defeat`. Each stranded
+/// attempt can turn the contest twice: when it is found, and when it is retired. So can each of the `removals`, the
+/// attempts of other writes that may have removed the winner alone.
+bool may_turn(const KeyHistory& key, OpId put, OpId winner, std::size_t removals, const Op& defeat, const Op& read,
+              Exemptions allowed) {
+  if (key.may_repeat(put, allowed) || key.may_repeat(winner, allowed)) return true;
+  const Instant landed = std::max(key.lands_by(put, allowed), key.lands_by(winner, allowed));
+  // Between sites, an attempt can be stranded behind any link.
+  const bool is_repaired = key.sites() == 1 && key.calm(read.site).latest_start(anti_entropy, defeat.began) > landed;
+  std::size_t causes = removals;
+  if (allowed.has(Exemption::late_attempt) && !is_repaired)
+    causes += key.op(put).copies_max() + key.op(winner).copies_max() - 2;
+  if (causes == 0 || key.sites() > 1) return causes > 0;
+  // Reads can go either way until the repair that the first of them causes.
+  std::size_t turns = 0;
+  const Op* last = nullptr;
+  for (const OpId id : key.reads()) {
+    const Op& next = key.op(id);
+    const bool shows_put = next.values.contains(put);
+    if (next.began > read.began || next.strength == Op::Strength::one || next.began <= landed) continue;
+    if (!shows_put && !next.values.contains(winner)) continue;
+    if (last && (last->values.contains(put) == shows_put || next.began <= last->ended + read_repair_under_faults))
+      continue;
+    turns += last ? 1 : 0;
+    last = &next;
+  }
+  return turns <= 2 * causes;
 }
 
 /// Returns whether the read may show a put that is gone.
@@ -120,23 +152,26 @@ class ReadCheck {
 
   /// Returns an earlier read in which this overwrite lost to another that no write can have removed alone.
   std::optional<OpId> find_defeat(OpId put) const {
-    const auto is_single_overwrite = [&](OpId id) { return key_.op(id).replace && !key_.op(id).may_be_twice(); };
-    if (!is_single_overwrite(put)) return std::nullopt;
+    const auto is_overwrite = [&](OpId id) { return key_.op(id).replace; };
+    if (!is_overwrite(put)) return std::nullopt;
     for (const OpId id : key_.reads()) {
       const Op& earlier = key_.op(id);
       if (earlier.site != read_.site || earlier.ended >= read_.began) continue;
       if (!key_.majority_knows(put, earlier.site, earlier.began, earlier.ended, allowed_)) continue;
       if (earlier.values.contains(put) || !key_.is_shown_to(earlier, put, allowed_)) continue;
-      const auto winner = std::ranges::find_if(earlier.values, is_single_overwrite);
+      const auto winner = std::ranges::find_if(earlier.values, is_overwrite);
       if (winner == earlier.values.end() || !key_.is_shown_to(read_, *winner, allowed_)) continue;
-      if (key_.linkage().may_be_undone(earlier, read_.ended) || may_expire_without(key_, *winner, put, read_, allowed_))
+      if (key_.linkage().may_be_undone(earlier, read_.ended, allowed_) ||
+          may_expire_without(key_, *winner, put, read_, allowed_))
         continue;
       const auto may_remove_winner = [&](OpId other) {
         const Op& write = key_.op(other);
         return other != put && other != *winner && (write.replaces_all() || !write.covers.empty()) &&
                write.began <= read_.ended && key_.lands_by(other, allowed_) >= key_.op(*winner).began;
       };
-      if (std::ranges::none_of(key_.writes(), may_remove_winner)) return id;
+      std::size_t removals = 0;
+      for (const OpId other : key_.writes()) removals += may_remove_winner(other) ? key_.op(other).copies_max() : 0;
+      if (!may_turn(key_, put, *winner, removals, earlier, read_, allowed_)) return id;
     }
     return std::nullopt;
   }

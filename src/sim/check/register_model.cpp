@@ -49,17 +49,35 @@ Step step_in_doubt(OpId id, const AtomicOp& op, const Values& values) {
   return {id, first->began, never, request};
 }
 
-Lifetime lifetime_of(const AtomicOp& write, Instant began, const Clocks& clocks, Exemptions allowed) {
-  const Instant deadline = write.ended() + *write.ttl;
-  return {began + *write.ttl - clocks.early(began, deadline, allowed),
-          deadline + clocks.late(began, write.ended(), allowed)};
+/// Returns the lifetime that a write gives if it applies in this interval.
+Lifetime lifetime_of(const AtomicOp& write, Instant began, Instant ended, const Clocks& clocks, Exemptions allowed) {
+  const Instant deadline = ended + *write.ttl;
+  return {began + *write.ttl - clocks.early(began, deadline, allowed), deadline + clocks.late(began, ended, allowed)};
+}
+
+/// Returns when an answer first showed a value that only this write can have produced.
+Instant first_shown(const AtomicHistory& history, std::span<const OpId> ids, OpId write, const Values& values) {
+  const Bytes& value = history[write].value;
+  bool is_unique = history[write].kind == Kind::put && !values.of(value).counter;
+  Instant shown = never, found = never, other_write = never;
+  for (const OpId id : ids) {
+    const AtomicOp& op = history[id];
+    if (id != write && (op.kind == Kind::put || op.kind == Kind::add) && op.outcome() != Outcome::refused) {
+      is_unique &= op.kind != Kind::put || op.value != value;
+      other_write = std::min(other_write, op.began());
+    }
+    if (op.outcome() != Outcome::done || !op.answer.value) continue;
+    found = std::min(found, op.ended());
+    if (op.answer.value == value) shown = std::min(shown, op.ended());
+  }
+  return is_unique ? shown : found < other_write ? found : never;
 }
 
 void add_answer(Step& step, const AtomicOp& op, const Values& values, const Clocks& clocks, Exemptions allowed) {
   step.ended = op.ended();
   step.clock_lag = clocks.late(step.began, step.ended, allowed);
   Transition& transition = step.transition;
-  if (op.ttl) transition.lifetime = lifetime_of(op, step.began, clocks, allowed);
+  if (op.ttl) transition.lifetime = lifetime_of(op, step.began, step.ended, clocks, allowed);
   transition.applied = op.answer.applied;
   transition.found = op.answer.found;
   if (op.answer.value) transition.value = values.of(*op.answer.value);
@@ -71,7 +89,7 @@ void add_answer(Step& step, const AtomicOp& op, const Values& values, const Cloc
 bool is_excused(const AtomicOp& item, const AtomicOp& write, const Clocks& clocks, Exemptions allowed) {
   if (write.kind == Kind::get || write.began() > item.ended()) return false;
   if (!allowed.has(Exemption::clock_uncertainty) || item.answer.found == true || !write.ttl) return false;
-  const Lifetime lifetime = lifetime_of(write, write.began(), clocks, allowed);
+  const Lifetime lifetime = lifetime_of(write, write.began(), write.ended(), clocks, allowed);
   return lifetime.earliest <= item.ended() &&
          item.began() - clocks.late(item.began(), unbounded, allowed) <= lifetime.latest;
 }
@@ -132,6 +150,9 @@ std::vector<Step> steps_of(const AtomicHistory& history, std::span<const OpId> i
     steps.push_back(step_in_doubt(id, op, values));
     // An answer ends its write: no earlier attempt applies afterwards, even if the answer is "not applied".
     if (answered) add_answer(steps.back(), op, values, tolerance.clocks, allowed);
+    if (answered || !op.ttl) continue;
+    if (const Instant shown = first_shown(history, ids, id, values); shown < tolerance.judged_until(op.key, allowed))
+      steps.back().transition.lifetime = lifetime_of(op, steps.back().began, shown, tolerance.clocks, allowed);
   }
   drop_idle_lags(steps);
   std::ranges::stable_sort(steps, {}, &Step::began);

@@ -65,7 +65,7 @@ struct Step {
   Transition transition{};
   Duration clock_lag{};  ///< by how much its node may underestimate the time
 
-  /// A write in doubt applies at any time after it began, or never. Its TTL is not judged.
+  /// A write in doubt applies at any time after it began, or never. Its TTL is judged if its value was shown.
   bool in_doubt() const { return ended == never; }
   friend bool operator==(const Step&, const Step&) = default;
 };

@@ -33,8 +33,6 @@ class HomeCheck {
       if (one.forced) first_forced_ = std::min(first_forced_, one.began);
     for (const Linkage::Rollback& one : linkage.rollbacks)
       if (may_have_been_home(one.site, one.until)) first_forced_ = std::min(first_forced_, one.until);
-    for (const AtomicOp& op : history)
-      if (op.answer.applied) acknowledged_.insert(op.value);
   }
 
   void check_order() {
@@ -43,7 +41,8 @@ class HomeCheck {
       if (op.ended() >= first_forced_) {
         op.attempts.back().outcome = op.began() < first_forced_ ? Outcome::in_doubt : Outcome::refused;
       } else if (op.kind == AtomicOp::Kind::get) {
-        const Instant since = fresh_since(op);
+        const Instant since = fresh_since(op, Exemptions::all());
+        if (since != fresh_since(op, Exemptions::none())) verdict_.coverage.excuse("homes", Exemption::site_rollback);
         op.listed = since < op.began();  // a copy is made from the feed, which lists
         op.attempts.front().began = since;
       }
@@ -80,47 +79,47 @@ class HomeCheck {
   }
 
   /// Returns the time before which all writes are known at the site of the read.
-  Instant fresh_since(const AtomicOp& read) const {
-    Instant since = std::min(fresh_since(read, 0), fresh_from_promotions(read, {}));
+  Instant fresh_since(const AtomicOp& read, Exemptions allowed) const {
+    Instant since = std::min(fresh_since(read, 0, allowed), fresh_from_promotions(read, {}, allowed));
     // A new home has all writes of the former homes.
     for (const Promotion& one : promotions_)
       if (one.moved_by < read.began())
-        if (const Instant later = fresh_from_promotions(read, one.began); later >= one.moved_by)
+        if (const Instant later = fresh_from_promotions(read, one.began, allowed); later >= one.moved_by)
           since = std::max(since, later);
     return since;
   }
 
   /// Returns that time for the writes of the sites that may have become the home after `from`.
-  Instant fresh_from_promotions(const AtomicOp& read, Instant from) const {
+  Instant fresh_from_promotions(const AtomicOp& read, Instant from, Exemptions allowed) const {
     Instant since = unbounded;
     for (const Promotion& one : promotions_)
-      if (one.moved_by >= from && one.began <= read.ended()) since = std::min(since, fresh_since(read, one.site));
+      if (one.moved_by >= from && one.began <= read.ended())
+        since = std::min(since, fresh_since(read, one.site, allowed));
     return since;
   }
 
-  Instant fresh_since(const AtomicOp& read, SiteIndex home) const {
+  Instant fresh_since(const AtomicOp& read, SiteIndex home, Exemptions allowed) const {
     if (home == read.site) return read.began();
     Instant since;
     for (const Linkage::Period& wait : linkage_.waits)
-      if (wait.route == Route{home, read.site} && wait.until < read.began() && !is_undone(wait.since, wait.until, read))
+      if (wait.route == Route{home, read.site} && wait.until < read.began() &&
+          !is_undone(wait.since, wait.until, read, allowed))
         since = std::max(since, wait.since);
     return since;
   }
 
   /// Returns whether the site of the read may have forgotten what it learned in this interval.
-  bool is_undone(Instant since, Instant until, const AtomicOp& read) const {
-    return linkage_.may_be_undone({.began = since, .ended = until, .site = read.site}, read.ended());
+  bool is_undone(Instant since, Instant until, const AtomicOp& read, Exemptions allowed) const {
+    return linkage_.may_be_undone({.began = since, .ended = until, .site = read.site}, read.ended(), allowed);
   }
 
   bool goes_back(const AtomicOp& read, const AtomicOp& earlier, Exemptions allowed) const {
-    if (earlier.site != read.site || earlier.answer.version <= read.answer.version) return false;
-    const bool is_certain = acknowledged_.contains(earlier.answer.value.value_or(earlier.value));
-    return (is_certain || !allowed.has(Exemption::write_in_doubt)) &&
-           !is_undone(earlier.began(), earlier.ended(), read);
+    return earlier.site == read.site && earlier.answer.version > read.answer.version &&
+           !is_undone(earlier.began(), earlier.ended(), read, allowed);
   }
 
   bool reuses_version(const AtomicOp& write, const AtomicOp& earlier, Exemptions allowed) const {
-    if (is_undone(earlier.began(), earlier.ended(), write)) return false;
+    if (is_undone(earlier.began(), earlier.ended(), write, allowed)) return false;
     return earlier.answer.applied && earlier.ended() < first_forced_ &&
            earlier.answer.version >= write.answer.version && tolerance_.clocks.late({}, write.ended(), allowed) < 30min;
   }
@@ -131,7 +130,6 @@ class HomeCheck {
   const AtomicTolerance& tolerance_;
   Verdict& verdict_;
   Instant first_forced_ = unbounded;
-  std::set<Bytes> acknowledged_;  ///< values
 };
 
 }  // namespace

@@ -26,7 +26,8 @@ WorldConfig small_world() {
     for (;; ++config.seed) {
       World world(config);
       world.start_all();
-      if (world.found() && replicas_of(world, 0) == std::vector{world.host(0).id(), world.host(1).id(), world.host(2).id()})
+      if (world.found() &&
+          replicas_of(world, 0) == std::vector{world.host(0).id(), world.host(1).id(), world.host(2).id()})
         return config;
     }
   }();
@@ -128,6 +129,36 @@ SmallCluster& SmallCluster::list(HostIndex host) {
   return *this;
 }
 
+template <class Reply>
+SmallCluster& SmallCluster::read_with(HostIndex host, port::ClientRequest request,
+                                      const std::function<std::optional<AtomicAnswer>(const Reply&)>& find_key) {
+  const Instant began = world_.now();
+  const auto reply = world_.ask(host, std::move(request));
+  if (const auto* page = reply ? std::get_if<Reply>(&*reply) : nullptr) {
+    AtomicListing listing{began, world_.now()};
+    if (auto shown = find_key(*page)) listing.items.emplace(0, *std::move(shown));
+    atomics_.record(listing.read_of(0));
+  }
+  return *this;
+}
+
+SmallCluster& SmallCluster::read_feed(HostIndex host) {
+  return read_with<port::FeedReply>(host, port::FeedRequest{.timeout = 1ms}, [](const auto& page) {
+    if (page.changes.empty() || page.changes[0].deleted) return std::optional<AtomicAnswer>();
+    const port::KeyState& state = page.changes[0];
+    return std::optional(AtomicAnswer{.found = true, .value = state.values.at(0), .version = state.version});
+  });
+}
+
+SmallCluster& SmallCluster::back_up(HostIndex host) {
+  const port::BackupScanRequest scan{.timeout = attempt_timeout, .ranges = {{Token{}, Token{UINT64_MAX}}}};
+  return read_with<port::BackupReply>(host, scan, [](const auto& page) {
+    if (page.items.empty() || page.items[0].live == 0) return std::optional<AtomicAnswer>();
+    const auto saved = format::decode_saved_register(page.items[0].states.at(0)).value();
+    return std::optional(AtomicAnswer{.found = true, .value = Bytes(saved.value), .version = saved.version});
+  });
+}
+
 const Attempt& SmallCluster::last_attempt(const Pending& pending) const {
   return (pending.is_atomic ? atomics_.history()[pending.id].attempts : history_.ops[pending.id].attempts).back();
 }
@@ -162,9 +193,14 @@ SmallCluster& SmallCluster::then() {
   return *this;
 }
 
-SmallCluster& SmallCluster::repair() {
+void SmallCluster::compare_replicas() {
   for (HostIndex host = 0; host < nodes; ++host) world_.host(host).ask(port::RepairNowRequest{}, [](const auto&) {});
   world_.run_for(200ms);
+}
+
+SmallCluster& SmallCluster::repair() {
+  compare_replicas();
+  world_.run_for(world_.host(0).config().repair.settle);  // rows are fetched at the second look
   return *this;
 }
 
@@ -193,7 +229,8 @@ void SmallCluster::on_send(HostIndex from, HostIndex to, const wire::Message& me
   const std::string_view purpose = purpose_of(message);
   if (purpose.empty()) return;
   const auto deviates = [&](std::string_view how) {
-    return deviations_.take([&] { return fmt::format("step {}: {} as n{} sends {} to n{}", step_, how, from, purpose, to); });
+    return deviations_.take(
+        [&] { return fmt::format("step {}: {} as n{} sends {} to n{}", step_, how, from, purpose, to); });
   };
   // The sender is in the middle of a reaction.
   const auto afterwards = [this](Agenda::Action action) { world_.agenda().after(0ns, std::move(action)); };
@@ -213,7 +250,8 @@ void SmallCluster::on_send(HostIndex from, HostIndex to, const wire::Message& me
         afterwards([this, pending] { hang_up(pending); });
   }
   if (!world_.host(to).up()) return;
-  if (deviates("the connection is reset")) return afterwards([&network, from, to] { network.break_connection(from, to); });
+  if (deviates("the connection is reset"))
+    return afterwards([&network, from, to] { network.break_connection(from, to); });
   if (network.links().blocked(from, to) || world_.host(to).frozen()) return;
   if (deviates("the link is held")) {
     world_.cut(from, to);
@@ -229,7 +267,7 @@ void SmallCluster::on_send(HostIndex from, HostIndex to, const wire::Message& me
 
 bool SmallCluster::converge() {
   for (const Instant end = world_.now() + convergence_timeout; world_.now() < end;) {
-    repair();
+    compare_replicas();
     const auto is_busy = [this](HostIndex host) { return world_.host(host).owes() > 0; };
     if (!world_.all_ready() || is_busy(0) || is_busy(1) || is_busy(2)) continue;
     if (const Dump all = dump(world_, 1); converged(all) && all.violations.empty()) return true;

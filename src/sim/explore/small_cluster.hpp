@@ -47,11 +47,14 @@ class SmallCluster {
   SmallCluster& remove_all(HostIndex host);
   SmallCluster& touch(HostIndex host, Duration ttl);
   SmallCluster& atomic(HostIndex host, AtomicOp op);
+  // Each of these reads the atomic key among others, and waits for the answer.
   SmallCluster& list(HostIndex host);
+  SmallCluster& read_feed(HostIndex host);
+  SmallCluster& back_up(HostIndex host);
 
   /// Waits for the operations, and stays in the same step.
   SmallCluster& then();
-  /// Has the replicas that can reach each other compare their rows.
+  /// Has the replicas that can reach each other exchange their rows.
   SmallCluster& repair();
   /// Waits for the operations, and ends the step.
   void wait();
@@ -74,6 +77,9 @@ class SmallCluster {
   };
 
   SmallCluster& submit(HostIndex host, Op op, bool blind = false);
+  template <class Reply>
+  SmallCluster& read_with(HostIndex host, port::ClientRequest request,
+                          const std::function<std::optional<AtomicAnswer>(const Reply&)>& find_key);
   void may_freeze(HostIndex host, std::string_view when);
   void on_send(HostIndex from, HostIndex to, const wire::Message& message);
   void until_next_step(std::function<void()> undo) { endings_.push_back({step_ + 1, std::move(undo)}); }
@@ -81,6 +87,7 @@ class SmallCluster {
   void hang_up(const Pending& pending);
   /// Returns whether the operation is over.
   bool pursue(Pending& pending);
+  void compare_replicas();
   bool converge();
 
   Deviations& deviations_;

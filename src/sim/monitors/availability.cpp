@@ -105,10 +105,10 @@ class Replicas {
   }
 
   bool is_known_down(NodeId node, HostIndex to) const {
-    const Instant noticed = began_ - Grace::noticed;
+    const Instant noticed = began_ - (conditions_.upgraded(settled()) ? Grace::hung : Grace::suspected);
     const auto host = conditions_.host_of(node);
     // The end of a process breaks its connections.
-    if (conditions_.is_dead(node, began_ - Grace::mended) && host && conditions_.are(to, *host, Way::open, noticed))
+    if (conditions_.is_dead(node, began_ - Grace::mended) && host && conditions_.are(to, *host, Way::open, settled()))
       return true;
     return conditions_.is_dead(node, noticed) ||
            (host && (conditions_.is_known_silent(*host, to, noticed) || conditions_.are(to, *host, Way::cut, noticed)));

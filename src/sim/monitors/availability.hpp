@@ -19,7 +19,9 @@ struct Grace {
   /// Time after a network fault to redial and rediscover members.
   static constexpr Duration settled = 10s;
   /// Time until a silent or partitioned member is suspected.
-  static constexpr Duration noticed = 10s;
+  static constexpr Duration suspected = 10s;
+  /// Time until its peers take it for hung, and send their requests elsewhere. That needs a finished upgrade.
+  static constexpr Duration hung = 2s;
   /// Time for news to reach every connected node. A node may also exit this long after a failed write.
   static constexpr Duration mended = 1s;
 };

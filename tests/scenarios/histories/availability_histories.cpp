@@ -40,7 +40,7 @@ struct ServedScene : HistoryScene {
 std::vector<Violation> frozen_replica() {
   ServedScene scene(216);
   scene.world.host(scene.owners[0]).freeze();
-  scene.pass(std::max(Grace::noticed, Grace::settled) + 1s);
+  scene.pass(std::max(Grace::suspected, Grace::settled) + 1s);
   for (const HostIndex asked : {scene.others[0], scene.owners[1], scene.owners[2]}) {
     scene.try_put(asked);
     scene.get(asked, 0);

@@ -102,7 +102,7 @@ TEST_CASE_FIXTURE(Watched, "without one replica a majority is possible, and forw
     CHECK(accuses(get, others[0]));
     CHECK(accuses(put, replicas[1]));
     CHECK_FALSE(accuses(put, others[0]));
-    pass(frozen ? grace.noticed : grace.mended);
+    pass(frozen ? grace.hung : grace.mended);
     CHECK(accuses(put, others[0]));
     CHECK_FALSE(accuses(of_all(put), others[0]));
     CHECK_FALSE(accuses(get, replicas[0]));
@@ -117,16 +117,16 @@ TEST_CASE_FIXTURE(Watched, "without one replica a majority is possible, and forw
 TEST_CASE_FIXTURE(Watched, "a hanging disk is known to those that its node's messages reach") {
   world.host(replicas[0]).disk().stall(1h);
   world.ask(replicas[1], port::PutRequest{.key = *ring::Key::make("", History::key_name(0)), .value = "value"});
-  pass(grace.noticed + 1s);
+  pass(grace.suspected + 1s);
   CHECK(accuses(put, others[0]));
   world.network().links().clog(replicas[0], others[0]);
-  pass(grace.noticed + 1s);
+  pass(grace.suspected + 1s);
   CHECK_FALSE(accuses(put, others[0]));
   CHECK(accuses(put, others[1]));
   CHECK(accuses(put, replicas[1]));
   CHECK(accuses(get, others[0]));
   world.host(replicas[0]).freeze();  // gossip spreads that
-  pass(grace.noticed + 1s);
+  pass(grace.suspected + 1s);
   CHECK(accuses(put, others[0]));
 }
 
@@ -153,14 +153,14 @@ TEST_CASE_FIXTURE(Watched, "a replica that has lost its votes counts once a majo
   REQUIRE_FALSE(restored.is_admitted());
   CHECK(accuses_of_atomic(replicas[2]));  // the other two replicas are a majority
   world.host(replicas[1]).kill();
-  pass(grace.noticed + grace.mended);
+  pass(grace.suspected + grace.mended);
   CHECK(accuses(get, replicas[2]));
   CHECK_FALSE(accuses_of_atomic(replicas[2]));
   for (const HostIndex host : {replicas[1], others[0]}) world.host(host).start();
   pass(30s);
   CHECK(restored.is_admitted());
   world.host(replicas[1]).kill();
-  pass(grace.noticed + grace.mended);
+  pass(grace.suspected + grace.mended);
   CHECK(accuses_of_atomic(replicas[2]));
 }
 
@@ -168,7 +168,7 @@ TEST_CASE_FIXTURE(Watched, "behind a cut those can be served who are with a majo
   for (HostIndex host = 0; host < world.hosts(); ++host)
     if (host != replicas[0] && host != others[0])
       for (const HostIndex lonely : {replicas[0], others[0]}) world.cut(lonely, host);
-  pass(grace.noticed + 1s);
+  pass(grace.suspected + 1s);
   CHECK(accuses(put, replicas[1]));
   CHECK(accuses(put, others[1]));
   CHECK_FALSE(accuses(put, replicas[0]));
@@ -247,7 +247,7 @@ TEST_CASE_FIXTURE(Watched, "a full disk is read, others are written, and its nod
 TEST_CASE_FIXTURE(Watched, "a node that has left serves until it ends, and may end at any time") {
   const HostIndex leaver = others[0];
   world.host(replicas[2]).kill();
-  pass(grace.noticed);
+  pass(grace.suspected);
   for (std::size_t key = 0; key < 50; ++key)
     world.ask(leaver, port::PutRequest{.key = *ring::Key::make("", History::key_name(key)), .value = "value"});
   const Address address = World::address_of(leaver);
@@ -256,7 +256,7 @@ TEST_CASE_FIXTURE(Watched, "a node that has left serves until it ends, and may e
   const auto has_left = [&] { return moves.ring_of(leaver)->find(world.host(leaver).id()) == nullptr; };
   REQUIRE(world.run_until(has_left, 30s));
   world.host(others[1]).kill();  // blocks part of the handover
-  pass(grace.noticed + 1s);
+  pass(grace.suspected + 1s);
   REQUIRE(world.host(leaver).ready());
   CHECK(accuses(get, leaver));
   CHECK_FALSE(accuses(get, leaver, {.outcome = Outcome::refused, .words = {}, .error = ErrorCode::not_ready}));

@@ -158,9 +158,10 @@ TEST_CASE("retries under one request id count once") {
   CHECK_FALSE(passes({done(5, 6, failed(0, increment, Outcome::refused)), sees(2, "1")}));
 }
 
-TEST_CASE("a retry that is not applied leaves a stalled attempt open, but cannot disown an earlier one") {
+TEST_CASE("a retry that is not applied ends its write, and cannot disown an earlier attempt") {
   const AtomicOp retry = done(6, 7, failed(2, put_of("b", 0)), {});
-  CHECK(passes({done(0, 1, put_of("a")), retry, done(8, 9, removal), sees(10, "b")}));
+  CHECK(passes({done(0, 1, put_of("a")), retry, done(8, 9, removal)}));
+  CHECK_FALSE(passes({done(0, 1, put_of("a")), retry, done(8, 9, removal), sees(10, "b")}));
   CHECK_FALSE(passes({retry, sees(4, "b")}));
   CHECK_FALSE(passes({done(6, 7, failed(2, put_of("b", 0)), {.value = "b"})}));
 }
