@@ -32,6 +32,8 @@ def idle_files() -> list[str]:
             problems.append(f"{path.relative_to(ROOT)} runs none of its cases: end it with unittest.main()")
     problems += [f"{path.relative_to(ROOT)} is in no meson.build" for path in (ROOT / "tests/scenarios/saved").iterdir()
                  if f"'{path.stem}'" not in listed]
+    cases = re.findall(r'^      \{"(.*?)",', (ROOT / "tests/scenarios/explored_cases.hpp").read_text(), re.MULTILINE)
+    problems += [f"the explorer's case '{name}' is in no meson.build" for name in cases if f"'{name}'" not in listed]
     return problems
 
 

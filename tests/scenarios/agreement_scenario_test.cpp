@@ -1,7 +1,6 @@
 #include "histories/agreement_scene.hpp"
 #include "histories/histories.hpp"
 #include "sim/mutants.hpp"
-#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -232,7 +231,7 @@ TEST_CASE("agreement: a node that stops refuses the changes that still wait ther
 
 TEST_CASE("agreement: two rings stop all changes until the operator has chosen one") {
   for (const HostIndex kept : {0, 2}) {
-    for (const int further : {0, 5}) {
+    for (const int further : {0, 5, 70}) {
       CAPTURE(kept);
       CAPTURE(further);
       AgreementScene scene;
@@ -249,6 +248,23 @@ TEST_CASE("agreement: two rings stop all changes until the operator has chosen o
       for (HostIndex host = 0; host < 3; ++host) CHECK(scene.knows(host, "first") == (kept == 0));
     }
   }
+}
+
+TEST_CASE("agreement: two rings that are far apart are reported before an upgrade is finished") {
+  AgreementScene scene(3, wire::newest_version - 1);
+  for (HostIndex host = 0; host < 3; ++host) {
+    scene.world.host(host).kill();
+    scene.world.host(host).install(wire::newest_version);
+    scene.start(host);
+    scene.world.run_for(5s);
+  }
+  scene.snapshots[1] = scene.world.host(1).disk().copy();
+  scene.forget_a_change(false);
+  for (int i = 0; i < 40; ++i) REQUIRE(scene.change(2, "second" + std::to_string(i)));
+  scene.heal();
+  scene.world.run_for(5s);
+  CHECK(scene.knows(0, "first"));
+  for (HostIndex host = 0; host < 3; ++host) CHECK(scene.problems(host).contains("two rings"));
 }
 
 TEST_CASE("agreement: a witness that has restarted still exposes forgotten votes on rings") {
@@ -276,23 +292,31 @@ TEST_CASE("agreement: a witness that has restarted still exposes forgotten votes
   }
 }
 
-// The two running nodes are a majority, and neither has a trace of the removal.
-TEST_CASE("agreement: a removed user stays out after a rollback that nobody witnessed") {
+// The limit that the guarantees state. The two running nodes are a majority, and after an undeclared rollback their
+// disks are those of a cluster that has never removed the user.
+TEST_CASE("agreement: a rollback undoes a removal that a member lacks, unless it is declared") {
+  bool is_declared = true;
+  SUBCASE("declared") {}
+  SUBCASE("undeclared") { is_declared = false; }
   AgreementScene scene;
   const ring::User ann{.name = "ann", .token = hash_token("ann")};
   scene.succeeds(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::add, .user = ann}});
   scene.snapshots[1] = scene.world.host(1).disk().copy();
   Host& absent = scene.world.host(2);
   absent.kill();
-  scene.succeeds(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::remove, .user = ann}});
+  const port::PolicyRequest removal{{.kind = ring::PolicyChange::Kind::remove, .user = ann}};
+  CHECK(scene.ask<port::PolicyReply>(0, removal).unaware == std::vector{absent.config().name});
   scene.world.host(0).kill();
-  scene.roll_back(1, false);
+  scene.roll_back(1, is_declared);
   absent.config().users_stale_after = 10s;
   absent.start();
   scene.world.run_for(30s);
   REQUIRE(absent.ready());
-  check_known_fault("a removed user returns after a rollback that nobody witnessed",
-                    absent.policy()->find("ann") == nullptr || !absent.check_users());
+  const auto admits_ann = [&] { return absent.policy()->find("ann") != nullptr && absent.check_users(); };
+  CHECK(admits_ann() == !is_declared);
+  scene.start(0);
+  scene.world.run_for(30s);
+  CHECK_FALSE(admits_ann());
 }
 
 // The sender may have lost that chunk in its crash. Its peers would then confirm a counter that is too low.

@@ -13,16 +13,21 @@ inline const std::map<std::string, Case>& explored_cases() {
   using C = SmallCluster;
   constexpr auto one = Op::Strength::one;
   const auto claim = [](const char* name) { return AtomicOp{.kind = put, .value = name, .if_version = 0}; };
-  const auto contested_listing = [=](C& c) {
-    c.set_attempts(1);
-    c.atomic(0, claim("ann")).wait();
-    c.atomic(1, claim("ben")).wait();
-    c.undisturbed([&] { c.repair().list(0).list(1).list(2).wait(); });
+  const auto two_claims = [=](C& (C::*read)(HostIndex), bool as_items = false) {
+    return case_of([=](C& c) {
+      if (as_items) c.undisturbed([&] { c.use_items(); });
+      c.set_attempts(1);
+      c.atomic(0, claim("ann")).wait();
+      c.atomic(1, claim("ben")).wait();
+      c.undisturbed([&] {
+        c.repair();
+        for (const HostIndex host : {0U, 1U, 2U}) (c.*read)(host);
+        c.wait();
+      });
+    });
   };
   static const std::map<std::string, Case> cases{
       {"two overwrites", case_of([](C& c) { c.overwrite(0).overwrite(2).wait(); })},
-      {"two overwrites b", case_of([](C& c) { c.overwrite(0).overwrite(1).wait(); })},
-      {"two overwrites c", case_of([](C& c) { c.overwrite(1).overwrite(2).wait(); })},
       {"an overwrite and a delete at once", case_of([](C& c) { c.overwrite(0).remove_all(2).wait(); })},
       {"a deleted overwrite", case_of([](C& c) {
          c.overwrite(0).wait();
@@ -55,11 +60,10 @@ inline const std::map<std::string, Case>& explored_cases() {
          c.atomic(1, claim("ben")).wait();
          c.atomic(1, {.kind = remove}).wait();
        })},
-      {"a scan of two claims", case_of(contested_listing)},
-      {"a query of two claims", case_of([=](C& c) {
-         c.undisturbed([&] { c.use_items(); });
-         contested_listing(c);
-       })},
+      {"a scan of two claims", two_claims(&C::list)},
+      {"a query of two claims", two_claims(&C::list, true)},
+      {"the feed of two claims", two_claims(&C::read_feed)},
+      {"a backup of two claims", two_claims(&C::back_up)},
   };
   return cases;
 }

@@ -160,6 +160,17 @@ TEST_CASE("a first attempt that wakes in a frozen node changes nothing") {
   }
 }
 
+TEST_CASE("after a failed condition, the idempotency key serves a repeat or another write") {
+  IdempotencyScene scene;
+  for (const char* value : {"ben", "cai"}) {
+    const std::string target = fmt::format("/v1/atomic/{}", value);
+    scene.http(0, {"PUT", target, "ann"});
+    CHECK(scene.http(1, keyed({"PUT", target, "ben"}).with("If-None-Match", "*")).status == 412);
+    scene.http(0, {"DELETE", target});
+    CHECK(scene.http(2, keyed({"PUT", target, value}).with("If-None-Match", "*")).status == 200);
+  }
+}
+
 TEST_CASE("all attempts of a streamed large value store one value") {
   IdempotencyScene scene;
   for (HostIndex host = 0; host < 3; ++host)

@@ -21,23 +21,31 @@ subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
   'idempotency_scenario', 'events_scenario', 'homes_scenario', 'reconcile_scenario', 'zones_scenario', 'falsified_sites',
-  'feed_scenario', 'link_status', 'link_pull']
+  'feed_scenario', 'link_status', 'link_pull', 'blackout_scenario', 'explorer']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',
-  'histories/site_histories.cpp',
+  'histories/attempt_histories.cpp', 'histories/site_histories.cpp',
   'histories/overload_histories.cpp', 'histories/retry_histories.cpp', 'histories/ring_histories.cpp', 'histories/unsynced_histories.cpp')
 foreach subject : subjects
   sources += files(subject + '_test.cpp')
 endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
-further_suites = {'mutants': 'required', 'expiry_scenario': 'expiry', 'safety_scenario': 'health', 'exclusion_scenario': 'admin',
+further_suites = {'mutants': 'required', 'explorer': 'required', 'expiry_scenario': 'expiry', 'safety_scenario': 'health', 'exclusion_scenario': 'admin',
   'placement_scenario': 'admin', 'reconcile_scenario': 'admin', 'users_scenario': 'admin',
   'homes_scenario': 'sites', 'falsified_sites': 'sites', 'link_status': 'sites', 'link_pull': ['sites', 'feed'], 'feed_scenario': 'feed'}
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, timeout: 1800,
     args: '--source-file=*/@0@_test.cpp'.format(subject),
     suite: ['scenarios', 'deep', further_suites.get(subject, [])], priority: subject == 'mutants' ? 1 : 0)
+endforeach
+
+# The lint demands that this names each case of explored_cases.hpp.
+foreach name : ['two overwrites', 'an overwrite and a delete at once', 'a deleted overwrite', 'an edited overwrite', 'a deleted put',
+  'a put after a delete', 'two touches', 'an atomic put after a delete', 'a claim and a release', 'a scan of two claims',
+  'a query of two claims', 'the feed of two claims', 'a backup of two claims']
+  test('explorer with three deviations, ' + name, by_subject, args: '--source-file=*/explorer_test.cpp', timeout: 1800,
+    env: {'STARLING_CASE': name, 'STARLING_DEVIATIONS': '3'}, suite: ['scenarios', 'deep', name == 'two overwrites' ? 'required' : 'long'])
 endforeach
 
 # Ranges of seeds. The lint demands that each option of kvsim is in one of them.

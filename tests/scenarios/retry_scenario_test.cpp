@@ -130,6 +130,20 @@ TEST_CASE("retries: touches that found nothing keep their answers, and their key
   CHECK(scene.ask<port::PutReply>(1, first_retry).siblings == 0);
 }
 
+TEST_CASE("retries: a retry is done after any restarts while the write that has replaced it is there") {
+  for (const Retried kind : all_retried) {
+    CAPTURE(kind);
+    RetryScene scene;
+    scene.begin(kind, kind == Retried::touch ? 5000 : 0);
+    scene.ask<port::PutReply>(0, scene.next_attempt());
+    scene.world.run_for(100ms);
+    scene.overwrite(1, "new");
+    scene.restart({0, 1, 2});
+    CHECK(scene.retry(0) == RetryScene::done);
+    scene.check_everywhere({"new"});
+  }
+}
+
 TEST_CASE("retries: a retry of a replaced write is done if enough replicas remember, and else in doubt") {
   for (const Retried kind : all_retried) {
     for (const std::vector<HostIndex>& restarted : {std::vector<HostIndex>{}, {0}, {0, 1, 2}}) {
@@ -139,6 +153,7 @@ TEST_CASE("retries: a retry of a replaced write is done if enough replicas remem
       scene.begin(kind, kind == Retried::touch ? 5000 : 0);
       scene.ask<port::PutReply>(0, scene.next_attempt());
       scene.world.run_for(100ms);
+      scene.overwrite(1, "names the write");
       scene.overwrite(1, "new");
       scene.restart(restarted);
       const bool is_forgotten = restarted.size() == 3 && kind != Retried::remove;
@@ -183,6 +198,7 @@ TEST_CASE("retries: a new owner does not vouch for the time before it had the pa
   scene.begin(Retried::overwrite);
   scene.ask<port::PutReply>(scene.owners[0], scene.next_attempt());
   scene.world.run_for(100ms);
+  scene.overwrite(scene.owners[0], "names the write");
   scene.overwrite(scene.owners[0], "new");
   scene.move_away_from(scene.owners[0]);
   scene.restart({scene.owners[1]});
@@ -284,8 +300,22 @@ TEST_CASE("retries: an age without a request id is refused") {
   CHECK(scene.refusal(0, port::TouchRequest{.key = scene.key, .retry_age_ms = 1}).code == ErrorCode::invalid);
 }
 
-TEST_CASE("retries: an attempt that only one replica has shown is not repeated") {
+/// Until the next upgrade is finished, a context does not name the writes that it covers.
+constexpr wire::Version without_names = ring::Feature::replaced_ids.since.protocol - 1;
+
+TEST_CASE("retries: a retry learns from the replacing write of an attempt on a replica that is cut off") {
   RetryScene scene;
+  scene.begin(Retried::put);
+  scene.strand(0);
+  scene.start(0);
+  scene.write(1, {.tombstone = true, .context = scene.read(0, one_replica).context});
+  CHECK(scene.retry(1) == RetryScene::done);
+  CHECK(scene.values(1).empty());
+  scene.check_everywhere({});
+}
+
+TEST_CASE("retries: an attempt that only one replica has shown is not repeated") {
+  RetryScene scene(3, without_names);
   scene.begin(Retried::put);
   scene.strand(0);
   scene.start(0);
@@ -301,7 +331,7 @@ TEST_CASE("retries: an attempt that only one replica has shown is not repeated")
 }
 
 TEST_CASE("retries: a retry waits for a slow replica that alone knows its first attempt") {
-  RetryScene scene;
+  RetryScene scene(3, without_names);
   scene.begin(Retried::put);
   scene.strand(0);
   scene.start(0);

@@ -1,5 +1,6 @@
 // One history for each rule about nodes that lose state.
 #include "agreement_scene.hpp"
+#include "blackout_scene.hpp"
 #include "histories.hpp"
 #include "topology/acceptor.hpp"
 
@@ -52,9 +53,11 @@ std::vector<Violation> rollback_within_a_round() {
   return try_second_change(scene);
 }
 
+template <int FurtherChanges>
 std::vector<Violation> two_rings_meet() {
   AgreementScene scene;
   scene.forget_a_change(false);
+  for (int i = 0; i < FurtherChanges; ++i) REQUIRE(scene.change(2, fmt::format("further{}", i)));
   REQUIRE_FALSE(try_second_change(scene).empty());
   for (HostIndex host = 0; host < 3; ++host)
     if (!scene.problems(host).contains("two rings")) return {{"one ring", "a node is silent about two rings"}};
@@ -76,13 +79,24 @@ std::vector<Violation> two_of_five_recover() {
   return scene.demand("reads", 3, {"x"});
 }
 
+std::vector<Violation> large_vote_damaged() {
+  BlackoutScene scene;
+  scene.claim_and_black_out(BlackoutScene::large_name());
+  scene.damage_claim(1);
+  scene.start({1, 2});
+  if (scene.claim(1, "ben") == true) return {{"linearizability", "a name has two owners"}};
+  return {};
+}
+
 constexpr auto agreement = std::to_array<PlantedHistory>({
     {Bug::voted_as_former_self, "one ring", "a restored voter meets one that missed a ring", restored_voter},
     {Bug::admitted_by_own_vote, "one ring", "a restored voter meets one that missed a ring", restored_voter},
     {Bug::incarnation_not_saved, "one ring", "a restored voter restarts", restored_voter_restarts},
     {Bug::incarnation_counted, "one ring", "a voter returns to one snapshot twice", same_snapshot_twice},
     {Bug::ring_vote_not_witnessed, "one ring", "a voter is rolled back within a round", rollback_within_a_round},
-    {Bug::rings_not_compared, "one ring", "an undeclared rollback has led to two rings", two_rings_meet},
+    {Bug::rings_not_compared, "one ring", "an undeclared rollback has led to two rings", two_rings_meet<0>},
+    {Bug::distant_ring_adopted, "one ring", "one of two rings is 70 epochs ahead", two_rings_meet<70>},
+    {Bug::uncertain_replica_votes, "linearizability", "a large vote is damaged in a blackout", large_vote_damaged},
     {Bug::recovered_from_majority, "reads", "two of five replicas lose the same write", two_of_five_recover},
 });
 

@@ -1,3 +1,5 @@
+#include <fmt/format.h>
+
 #include <array>
 
 #include "histories.hpp"
@@ -12,6 +14,7 @@ std::vector<Violation> repeat_after_restart(const HttpRequest& write, std::size_
   scene.http(0, {"PUT", "/v1/kv/k", "old"});
   scene.http(0, write.with("Idempotency-Key", "a"), written_at);
   REQUIRE(scene.value("/v1/kv/k") == write.body);
+  scene.http(1, {"PUT", "/v1/kv/k?replace", "names the write"});
   scene.http(1, {"PUT", "/v1/kv/k?replace", "newer"});
   scene.restart_all();
   scene.http(2, write.with("Idempotency-Key", "a"));
@@ -27,6 +30,29 @@ std::vector<Violation> forgotten_conditional_write() {
   return repeat_after_restart(HttpRequest{"PUT", "/v1/kv/k", "mine"}.with("If-Match", "*"), 5);
 }
 
+/// The first attempt stops after each of its steps in turn, and goes on when the key is free.
+std::vector<Violation> claim_in_frozen_node() {
+  IdempotencyScene scene;
+  for (int delay = 0; delay < 20; ++delay) {
+    const std::string target = fmt::format("/v1/atomic/{}", delay);
+    const HttpRequest claim = HttpRequest{"PUT", target, "ben"}.with("If-None-Match", "*").with("Idempotency-Key", "a");
+    scene.http(0, {"PUT", target, "ann"});
+    send_http(scene.world.host(2), claim, [](const HttpResponse&) {});
+    scene.world.run_for(delay * 250us);
+    scene.world.host(2).freeze();
+    scene.world.run_for(1s);
+    int status = 503;
+    while (status >= 500) status = scene.http(0, claim).status;
+    REQUIRE(status == 412);
+    while (scene.http(1, {"DELETE", target}).status >= 500) {
+    }
+    scene.world.host(2).thaw();
+    scene.world.run_for(5s);
+    if (scene.value(target) != "404") return {{"idempotency", "a write has applied after its condition had failed"}};
+  }
+  return {};
+}
+
 }  // namespace
 
 std::span<const PlantedHistory> idempotency_histories() {
@@ -34,6 +60,7 @@ std::span<const PlantedHistory> idempotency_histories() {
       {Bug::repeat_taken_for_first, "idempotency", "all nodes restart before a repeat", forgotten_http_overwrite},
       {Bug::first_seen_renewed, "idempotency", "all nodes restart before a repeat", forgotten_http_overwrite},
       {Bug::repeat_reads_again, "idempotency", "all nodes restart before a repeat", forgotten_conditional_write},
+      {Bug::overtaken_attempt_runs, "idempotency", "a claim waits in a frozen node", claim_in_frozen_node},
   });
   return histories;
 }

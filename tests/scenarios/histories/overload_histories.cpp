@@ -130,6 +130,33 @@ std::vector<Violation> slow_atomic_rounds() {
       if (!cluster.load.writes().front().is_done() || sent > 2 * copies * bytes)
         verdict.report("bulk", 0, fmt::format("a write through n{} has failed or sent {} bytes", host, sent));
     }
+  // This link is slower than a round's timeout allows for, so only its backlog shows that the value is on its way.
+  Overloaded cluster({.value_bytes = bytes / 5, .atomic = true}, EngineKind::log);
+  cluster.limit_links(bytes / 35);
+  cluster.load.config().hosts = {1};  // the key's proposer
+  cluster.load.config().timeout = 30s;
+  cluster.load.offer(1, 1us);
+  cluster.world.run_for(30s);
+  if (!cluster.load.writes().front().is_done() || cluster.world.host(1).noticed(port::NoticeKind::atomic_proposed) != 1)
+    verdict.report("bulk", 0, "a write over a very narrow link has failed, or was proposed again");
+  return verdict.take();
+}
+
+std::vector<Violation> atomic_values_on_slow_disks() {
+  Verdict verdict;
+  for (const std::uint64_t bytes : {300'000U, 1'000'000U})
+    for (const std::uint64_t rate : {70'000U, 125'000U, 250'000U})
+      for (const HostIndex host : {0U, 1U, 2U}) {
+        Overloaded cluster({.value_bytes = bytes, .atomic = true}, EngineKind::log);
+        cluster.limit_disks(rate);
+        cluster.load.config().hosts = {host};
+        // The proposer writes first, and then the others do.
+        cluster.load.config().timeout = 1ms * (2500 * bytes / rate);
+        cluster.load.offer(1, 1us);
+        cluster.world.run_for(40s);
+        if (!cluster.load.writes().front().is_done())
+          verdict.report("bulk", 0, fmt::format("{} bytes at {} bytes/s through n{} have failed", bytes, rate, host));
+      }
   return verdict.take();
 }
 
@@ -155,7 +182,8 @@ constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::slow_disk_called_hung, "refusals", "a disk takes 250 ms for each value", large_values_on_slow_disks},
     {Bug::replies_not_limited, "goodput", "large replies exceed the links' rate", large_atomic_replies},
     {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", [] { return small_reads(10); }},
-    {Bug::round_sent_twice, "bulk", "a link takes two seconds for one atomic value", slow_atomic_rounds},
+    {Bug::round_sent_twice, "bulk", "a link takes seconds for one atomic value", slow_atomic_rounds},
+    {Bug::large_round_restarted, "bulk", "a disk takes up to 15 s for one atomic value", atomic_values_on_slow_disks},
 });
 
 }  // namespace

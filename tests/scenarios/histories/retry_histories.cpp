@@ -8,6 +8,7 @@ std::vector<Violation> stranded_overwrite_returns() {
   scene.begin(Retried::overwrite);
   scene.strand(0);
   REQUIRE(scene.retry(1) == RetryScene::done);
+  scene.overwrite(2, "names the write");
   scene.write(2, {.tombstone = true});
   scene.restart({1, 2});
   return scene.demand_everywhere({});
@@ -18,6 +19,7 @@ std::vector<Violation> overwrite_at_long_frozen_node() {
   scene.begin(Retried::overwrite);
   scene.freeze_with_attempt(scene.others[0]);
   REQUIRE(scene.retry(scene.owners[0]) == RetryScene::done);
+  scene.overwrite(scene.owners[1], "names the write");
   scene.overwrite(scene.owners[1], "new");
   scene.world.run_for(5min);
   scene.restart(scene.owners);
@@ -30,6 +32,7 @@ std::vector<Violation> retry_after_all_restarted() {
   scene.begin(Retried::overwrite);
   scene.ask<port::PutReply>(0, scene.next_attempt());
   scene.world.run_for(100ms);
+  scene.overwrite(1, "names the write");
   scene.overwrite(1, "new");
   scene.restart({0, 1, 2});
   scene.retry(2);

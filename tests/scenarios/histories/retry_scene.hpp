@@ -15,10 +15,14 @@ inline constexpr std::array all_retried{Retried::put,       Retried::put_with_ow
 struct RetryScene : ExpiryScene {
   enum Result : std::uint8_t { done, in_doubt, refused };
 
-  explicit RetryScene(std::size_t hosts = 3) : ExpiryScene(hosts, healing_node()) { world.run_for(1s); }
+  explicit RetryScene(std::size_t hosts = 3, wire::Version protocol = wire::newest_version)
+      : ExpiryScene(hosts, healing_node(protocol)) {
+    world.run_for(1s);
+  }
 
-  static node::Config healing_node() {
+  static node::Config healing_node(wire::Version protocol = wire::newest_version) {
     node::Config node;
+    node.speaks = protocol;
     node.partitions = 1;
     node.repair.interval = 4s;
     node.repair.settle = 1s;

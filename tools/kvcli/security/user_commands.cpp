@@ -137,6 +137,9 @@ ExitCode remove_user(Session& session, api::Client& client, const UserArguments&
                       removed->changed ? fmt::format("Removed user {}.", arguments.name)
                                        : fmt::format("There is no user {}. Nothing was changed.", arguments.name),
                       {.user = arguments.name});
+  if (!removed->unaware.empty())
+    say("Until those members have the removal, start no other from a snapshot without --restored: the user could "
+        "return.");
   return ExitCode::ok;
 }
 
