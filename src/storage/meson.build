@@ -10,7 +10,7 @@ storage_sources = files(
   'shard_full_disk.cpp', 'shard_hints.cpp', 'shard_pages.cpp', 'shard_partitions.cpp', 'shard_reads.cpp',
   'shard_recovery.cpp', 'shard_trees.cpp', 'sibling_limits.cpp', 'sqlite/check_mark.cpp', 'sqlite/checkpointer.cpp',
   'sqlite/configure.cpp', 'sqlite/database.cpp', 'sqlite/file_layer.cpp', 'sqlite/file_lock.cpp',
-  'sqlite/commit_counter.cpp', 'sqlite/hint_table.cpp', 'sqlite/log_file.cpp', 'sqlite/wal.cpp', 'sqlite/page_cache.cpp',
+  'sqlite/commit_counter.cpp', 'sqlite/hint_table.cpp', 'sqlite/log_file.cpp', 'sqlite/wal.cpp', 'sqlite/wal_frames.cpp', 'sqlite/page_cache.cpp',
   'sqlite/page_file.cpp', 'sqlite/reserve_file.cpp', 'sqlite/free_space.cpp', 'sqlite/row_table.cpp', 'sqlite/salvage_file.cpp',
   'sqlite/sqlite_engine.cpp', 'sqlite/state_table.cpp', 'unreceived_writes.cpp', 'unsynced_puts.cpp', 'verification.cpp')
 storage_planted = files('boot.cpp', 'log/row_contexts.cpp', 'merkle_tree.cpp', 'shard.cpp', 'shard_expiry.cpp', 'shard_links.cpp', 'shard_reaping.cpp', 'shard_writes.cpp')

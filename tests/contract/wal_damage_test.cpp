@@ -57,5 +57,66 @@ TEST_CASE("damage to a checkpointed WAL is reported at every start, and a salvag
   }
 }
 
+const ring::Key vote_key = *ring::Key::make_atomic("", "key");
+constexpr const char* wal_file = "/starling.db-wal";
+
+void commit_row(Machine& machine, const ring::Key& key, const Bytes& row) {
+  REQUIRE(machine.engine().begin());
+  REQUIRE(machine.engine().insert(key, row));
+  REQUIRE(machine.engine().commit());
+}
+
+const Bytes& wal_of(Machine& machine) {
+  return machine.mount().files().file(machine.mount().files().find(wal_file).value()).bytes();
+}
+
+TEST_CASE("damage to the WAL after a crash never removes a vote unnoticed") {
+  using enum sim::vfs::Damage;
+  for (const std::size_t vote_bytes : {4U, 6000U})
+    for (const std::uint64_t earlier_rows : {0U, 3U, 40U}) {
+      Machine machine;
+      REQUIRE((machine.open() && machine.boot()));
+      for (std::uint64_t key = 0; key < earlier_rows; ++key) machine.run({put_of(key, Bytes(300, 'a'))});
+      const std::size_t begin = wal_of(machine).size();
+      commit_row(machine, vote_key, Bytes(vote_bytes, 'v'));
+      machine.kill();
+      const auto check = [&](std::size_t at, sim::vfs::Damage damage) {
+        INFO(vote_bytes << " bytes after " << earlier_rows << " rows, damage " << int(damage) << " at " << at);
+        Machine damaged(machine.mount().files());
+        sim::vfs::damage_file(damaged.mount().files(), wal_file, at, damage);
+        if (!damaged.open() || !damaged.boot()) return;  // the damage is reported
+        if (Bytes row; damaged.booted().fresh || damaged.engine().get(vote_key, row).value()) return;
+        CHECK_FALSE(damaged.booted().uncertain.empty());
+      };
+      for (std::size_t at = 0; at < 32; at += 4) check(at, flipped_bit);
+      for (std::size_t frame = begin; frame < wal_of(machine).size(); frame += 24 + 2048)
+        for (const std::size_t at : {0U, 7U, 8U, 15U, 16U, 1000U, 2050U, 2067U}) check(frame + at, flipped_bit);
+      check(wal_of(machine).find(vote_key.bytes, begin), flipped_bit);
+      check(wal_of(machine).size() - 100, truncated);
+      // A block that takes the key's name and the commit counter together leaves no trace of the vote.
+      const std::size_t name = wal_of(machine).find(vote_key.bytes, begin) / 4096;
+      const std::size_t counter = wal_of(machine).find("commit counter", begin) / 4096;
+      for (std::size_t block = begin / 4096; block * 4096 < wal_of(machine).size(); ++block)
+        for (const auto damage : {zeroed_block, junk_block})
+          if (block != name || block != counter) check(block * 4096, damage);
+    }
+}
+
+TEST_CASE("a process that is killed while it writes a large vote leaves no doubt, also at a second kill") {
+  Machine machine;
+  REQUIRE((machine.open() && machine.boot()));
+  commit_row(machine, vote_key, Bytes(900'000, 'v'));
+  machine.kill();
+  sim::vfs::File& wal = machine.mount().files().file(machine.mount().files().find(wal_file).value());
+  wal.truncate(wal.written_at());
+  for (int start = 0; start < 2; ++start) {
+    REQUIRE((machine.open() && machine.boot()));
+    Bytes row;
+    CHECK_FALSE(machine.engine().get(vote_key, row).value());
+    CHECK(machine.booted().uncertain.empty());
+    machine.kill();
+  }
+}
+
 }  // namespace
 }  // namespace starling::test

@@ -139,7 +139,7 @@ void ChangeRequests::dry_run(const Asked& asked, const topology::Intent& intent,
       change_reply(ring, topology::forecast(ring, *begun, away), nameable(roster_, ring, view.now), partition_bytes_);
   reply.epoch = ring.epoch();
   prepend_warnings(reply, asked.warnings);
-  prepend_warnings(reply, warnings_on(roster_, asked.request.kind, intent, view.now));
+  prepend_warnings(reply, warnings_on(roster_, asked.request.kind, intent));
   if (const auto hold = hold_on(roster_, asked.request, intent, view.now)) prepend_warnings(reply, {*hold});
   if (const auto safe = intent.empty() ? Result<>() : check_of(intent)(*begun, view.now); !safe)
     prepend_warnings(reply, {"this change would be refused: " + safe.error().message});
@@ -256,7 +256,7 @@ bool ChangeRequests::attend(const Asked& asked, const port::View& view, port::Ou
   } else if (auto hold = hold_on(roster_, asked.request, **intent, view.now)) {
     refuse(asked.client, {ErrorCode::invalid, *std::move(hold)}, out);
   } else {
-    auto warnings = warnings_on(roster_, asked.request.kind, **intent, view.now);
+    auto warnings = warnings_on(roster_, asked.request.kind, **intent);
     warnings.insert(warnings.end(), asked.warnings.begin(), asked.warnings.end());
     ordered_[asked.client] = {std::move(warnings), roster_.waiting(view.now)};
     changes_.conductor().change(asked.client, **intent, asked.deadline, changes_.situation(view), out,

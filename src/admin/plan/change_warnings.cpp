@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "admin/plan/change_checks.hpp"
 #include "admin/plan/machine_changes.hpp"
 #include "admin/plan/placement_status.hpp"
@@ -26,8 +24,7 @@ std::string on_few_members(std::size_t members, std::uint32_t replicas) {
 
 }  // namespace
 
-std::vector<std::string> warnings_on(const health::Roster& roster, Kind kind, const topology::Intent& intent,
-                                     Instant now) {
+std::vector<std::string> warnings_on(const health::Roster& roster, Kind kind, const topology::Intent& intent) {
   std::vector<std::string> warnings;
   if (kind == Kind::remove)
     for (const NodeId node : intent.go)
@@ -37,15 +34,6 @@ std::vector<std::string> warnings_on(const health::Roster& roster, Kind kind, co
                         "To keep it, run 'kvcli cluster abort' while the change is in its first stage",
                         name_of(roster.membership, node)));
   const ring::Ring& ring = roster.ring();
-  const health::Impairments impairments = roster.impairments(now);
-  for (const auto& [recovering, partitions] : impairments.recovering)
-    for (const NodeId node : intent.go)
-      if (!roster.membership.reachable(node) && node != recovering &&
-          std::ranges::any_of(partitions, [&](PartitionId partition) { return ring.owns(node, partition); }))
-        warnings.push_back(fmt::format(
-            "{} is recovering, and waits for {}: acknowledged writes that only these two had are lost, also those of "
-            "atomic keys. Start that node if you can; otherwise stop lock holders first",
-            name_of(roster.membership, recovering), name_of(roster.membership, node)));
   const std::size_t left = members_staying(ring, intent);
   if (left > 0 && left < ring.members().size() && left < ring.replicas())
     warnings.push_back(on_few_members(left, ring.replicas()));

@@ -8,9 +8,9 @@
 
 namespace starling::admin {
 
-/// Returns warnings for a ring change that removes a live member or one that a recovery waits for, leaves fewer members
-/// than replicas or ignores machines.
+/// Returns warnings for a ring change that removes a live member, leaves fewer members than replicas or ignores
+/// machines.
 std::vector<std::string> warnings_on(const health::Roster& roster, port::ChangeRequest::Kind kind,
-                                     const topology::Intent& intent, Instant now);
+                                     const topology::Intent& intent);
 
 }  // namespace starling::admin

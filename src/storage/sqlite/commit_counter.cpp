@@ -6,6 +6,7 @@
 
 #include "base/byte_order.hpp"
 #include "format/key.hpp"
+#include "storage/sqlite/wal_frames.hpp"
 
 namespace starling::storage {
 namespace {
@@ -27,32 +28,15 @@ std::optional<std::int64_t> count_in_main_file(const Database& database, std::in
   return static_cast<std::int64_t>(from_big_endian(BytesView(row).substr(counter_tag.size())));
 }
 
-/// Looks for frames beyond the commit with this count. A process that was killed leaves no frame that ends a commit.
-bool has_unreplayed_vote(const Database& database, std::int64_t count) {
-  constexpr std::size_t wal_header_bytes = 32, frame_header_bytes = 24;
-  sqlite3_file* wal = nullptr;
-  sqlite3_file_control(database.handle(), "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&wal));
-  const auto read = [&](Bytes& bytes, std::int64_t offset) {
-    return wal != nullptr && wal->pMethods != nullptr &&
-           wal->pMethods->xRead(wal, bytes.data(), static_cast<int>(bytes.size()), offset) == SQLITE_OK;
-  };
-  Bytes header(wal_header_bytes, '\0'), frame(frame_header_bytes + page_bytes, '\0');
-  if (!read(header, 0)) return false;
+/// Returns whether the WAL has the remains of a further commit that may have held a vote. Either of two pages tells.
+bool has_unreplayed_vote(const Database& database) {
   const Bytes atomic_key = ring::join_names(ring::reserved_bucket, ring::atomic_prefix);
   const Bytes atomic_item = ring::join_names(ring::reserved_bucket, ring::atomic_item_prefix);
-  bool has_vote = false;
-  bool is_replayed = false;
-  for (std::int64_t offset = wal_header_bytes; read(frame, offset); offset += std::ssize(frame)) {
-    if (frame.compare(8, 8, header, 16, 8) != 0) continue;  // the salt of an earlier WAL
-    const BytesView row = BytesView(frame).substr(frame.size() - page_seal_bytes - counter_tag.size() - sizeof count);
-    if (row.starts_with(counter_tag))
-      is_replayed = std::cmp_less_equal(from_big_endian(row.substr(counter_tag.size(), sizeof count)), count);
-    has_vote |= frame.contains(atomic_key) || frame.contains(atomic_item);
-    if (const bool ends_commit = frame.compare(4, 4, "\0\0\0\0", 4) != 0; !ends_commit) continue;
-    if (has_vote && !is_replayed) return true;
-    has_vote = false;
-  }
-  return false;
+  return has_damaged_commit(database, [&](BytesView page) {
+    const BytesView row = page.substr(page.size() - page_seal_bytes - counter_tag.size() - sizeof(first_count));
+    if (row.starts_with(counter_tag)) return row[counter_tag.size() + sizeof(first_count) - 1] % 2 != 0;
+    return page.contains(atomic_key) || page.contains(atomic_item);
+  });
 }
 
 }  // namespace
@@ -72,7 +56,7 @@ Result<CommitCounter> CommitCounter::open(Database& database) {
       counter.damage_ = "its commit counter cannot be read";
       return counter;
     }
-    counter.may_have_lost_vote_ = has_unreplayed_vote(database, *count);
+    counter.may_have_lost_vote_ = has_unreplayed_vote(database);
     if (*count == 0 || *checkpointed > *count) {
       counter.damage_ = "its write-ahead log has lost commits";
       counter.has_lost_commits_ = true;
@@ -84,7 +68,7 @@ Result<CommitCounter> CommitCounter::open(Database& database) {
     if (database.was_full() || (sqlite3_errcode(database.handle()) & 0xff) == SQLITE_CORRUPT) return counter;
     return std::unexpected(written.error());
   }
-  auto raise = database.prepare("UPDATE commits SET count = count + 1 WHERE count != 0");
+  auto raise = database.prepare("UPDATE commits SET count = (count | 1) + 1 + ?1 WHERE count != 0");
   if (!raise) return std::unexpected(raise.error());
   counter.raise_ = *std::move(raise);
   return counter;
@@ -92,6 +76,7 @@ Result<CommitCounter> CommitCounter::open(Database& database) {
 
 Result<> CommitCounter::raise(const Database& database) {
   if (!raise_ || sqlite3_total_changes64(database.handle()) == changes_) return {};
+  raise_->bind(1, std::int64_t{std::exchange(has_vote_, false) ? 1 : 0});
   auto raised = raise_->run(database);
   changes_ = sqlite3_total_changes64(database.handle());
   return raised;

@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <memory>
 
+#include "storage/sqlite/wal_frames.hpp"
+
 namespace starling::storage {
 
 namespace {
@@ -47,7 +49,8 @@ const sqlite3_io_methods LogFile::methods = log_methods();
 
 int LogFile::write(const void* data, int size, sqlite3_int64 at) {
   const std::size_t after = gathered.size() + static_cast<std::size_t>(size);
-  if (!gathered.empty() && (at != end() || after > gathered_bytes_max))
+  const bool begins_frame = size == wal_frame_header_bytes;  // a frame that a kill has cut would look like damage
+  if (!gathered.empty() && (at != end() || (after > gathered_bytes_max && begins_frame)))
     if (const int code = hand_on(); code != SQLITE_OK) return code;
   if (gathered.empty()) gathered_at = at;
   gathered.append(static_cast<const char*>(data), static_cast<std::size_t>(size));

@@ -45,12 +45,14 @@ struct SqliteEngine::State {
 
   /// Tells the bucket index and the name index of a new row.
   Result<> note_insert(const ring::Key& key, BytesView row) {
+    counter.on_write(key);
     buckets->change(key.token, key.bytes, {}, RowTotals::of(key.bytes, row));
     return items.insert(database, key.bytes);
   }
 
   /// Tells the bucket index that a row is about to be replaced or erased.
   Result<> note_change(const ring::Key& key, const RowTotals& after) {
+    counter.on_write(key);
     if (Bytes row; !read_totals || read_key != key)
       if (auto found = get(key, row); !found) return std::unexpected(std::move(found.error()));
     if (const auto before = std::exchange(read_totals, std::nullopt))
