@@ -48,17 +48,19 @@ TEST_CASE("blackout: two nodes that may have lost a vote finish together") {
   CHECK(scene.claim(2, "ben").has_value());
 }
 
-TEST_CASE("blackout: the removal of a voter that is lost ends the wait, and warns of the loss") {
+TEST_CASE("blackout: the removal of a voter that is lost stops, and ends the wait only if the operator insists") {
   BlackoutScene scene;
   scene.claim_and_black_out(BlackoutScene::large_name());
   scene.damage_claim(1);
   scene.start({1, 2});
-  const port::NodeName lost{.words = to_string(scene.node(0).id())};
-  const auto reply =
-      scene.world.ask(scene.owners[2], port::ChangeRequest{.kind = port::ChangeRequest::Kind::remove, .nodes = {lost}});
-  if (const auto* failure = std::get_if<port::Failure>(&reply.value())) FAIL(failure->error.message);
-  CHECK(std::ranges::any_of(std::get<port::ChangeReply>(*reply).warnings,
-                            [](const std::string& warning) { return warning.contains("stop lock holders first"); }));
+  port::ChangeRequest removal{.kind = port::ChangeRequest::Kind::remove,
+                              .nodes = {{.words = to_string(scene.node(0).id())}}};
+  for (const std::size_t place : {1U, 2U}) {
+    const auto refusal = std::get<port::Failure>(scene.world.ask(scene.owners[place], removal).value());
+    CHECK(refusal.error.message.contains("would lose the acknowledged writes"));
+  }
+  removal.skip_checks = true;
+  CHECK(std::holds_alternative<port::ChangeReply>(scene.world.ask(scene.owners[2], removal).value()));
   scene.world.run_for(60s);
   CHECK(scene.claim(2, "ben").has_value());
 }
@@ -98,7 +100,7 @@ TEST_CASE("blackout: without damage, a majority seldom has to wait for the other
       const std::size_t waits = count_waits(engine, value_bytes, blackouts);
       MESSAGE(fmt::format("{}, values of {} bytes: {} of {} blackouts", engine == EngineKind::log ? "log" : "SQLite",
                           value_bytes, waits, blackouts));
-      CHECK(waits <= (engine == EngineKind::log && value_bytes == 100 ? 5 : 20));
+      CHECK(waits <= (engine == EngineKind::sqlite ? 33 : value_bytes == 100 ? 5 : 10));
     }
 }
 

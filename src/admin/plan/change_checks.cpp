@@ -36,6 +36,7 @@ ChangeCheck::ChangeCheck(const health::Roster& roster, topology::Intent intent, 
 Result<> ChangeCheck::check_intent(Instant now) const {
   if (intent_.replicas != 0) return check_replicas(now);
   if (auto possible = check_sources(); !possible) return possible;
+  if (auto safe = check_recoveries(now); !safe) return safe;
   return check_other_changes();
 }
 
@@ -62,6 +63,30 @@ Result<> ChangeCheck::check_sources() const {
               fmt::format("{} partitions have a majority of their replicas on {}, so nobody can copy all their writes: "
                           "{}. If the disks are lost for good, see 'kvcli cluster remove NODE... --force --dry-run'",
                           gone + incomplete, names_of(roster_->membership, down), start_advice(*roster_, down)));
+}
+
+/// A recovering replica may have lost what it had acknowledged, so it counts like one that is removed.
+Result<> ChangeCheck::check_recoveries(Instant now) const {
+  const health::Impairments impairments = roster_->impairments(now);
+  std::vector<NodeId> down = intent_.go;
+  std::erase_if(down, [&](NodeId node) { return !impairments.down.contains(node); });
+  const auto is_removed = [&](NodeId node) { return std::ranges::count(down, node) != 0; };
+  for (const auto& [recovering, partitions] : impairments.recovering)
+    for (const PartitionId partition : partitions) {
+      const auto replicas = roster_->ring().preference_list(partition);
+      const auto lacks_writes = [&](NodeId node) {
+        return is_removed(node) || (!impairments.down.contains(node) && !impairments.is_complete(node, partition));
+      };
+      if (impairments.down.contains(recovering) || std::ranges::none_of(replicas, is_removed) ||
+          2 * std::ranges::count_if(replicas, lacks_writes) <= std::ssize(replicas))
+        continue;
+      return unsafe_change(fmt::format(
+          "{} is recovering, and waits for {}. The change would lose the acknowledged writes that only those nodes "
+          "had, "
+          "also of atomic keys: {}. If the disk is lost for good, stop the programs that hold locks first",
+          name_of(roster_->membership, recovering), names_of(roster_->membership, down), start_advice(*roster_, down)));
+    }
+  return {};
 }
 
 Result<> ChangeCheck::check_other_changes() const {

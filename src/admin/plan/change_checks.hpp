@@ -28,6 +28,7 @@ class ChangeCheck {
  private:
   std::unexpected<Error> unsafe_change(const std::string& why) const { return fail(ErrorCode::invalid, why + advice_); }
   Result<> check_sources() const;
+  Result<> check_recoveries(Instant now) const;
   Result<> check_other_changes() const;
   Result<> check_voters(const ring::Ring& last, Instant now) const;
   Result<> check_replicas(Instant now) const;
