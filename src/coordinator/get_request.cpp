@@ -7,8 +7,8 @@
 #include "causal/compressed.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
+#include "coordinator/contexts.hpp"
 #include "coordinator/hybrid_clock.hpp"
-#include "coordinator/reachability.hpp"
 
 namespace starling::coordinator {
 

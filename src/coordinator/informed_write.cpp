@@ -10,9 +10,9 @@
 #include "causal/retry.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/visibility.hpp"
+#include "coordinator/contexts.hpp"
 #include "coordinator/hybrid_clock.hpp"
 #include "coordinator/levels.hpp"
-#include "coordinator/reachability.hpp"
 #include "coordinator/retries.hpp"
 #include "wire/object_bytes.hpp"
 

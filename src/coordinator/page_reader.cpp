@@ -7,6 +7,7 @@
 #include "atomic/step.hpp"
 #include "base/ensure.hpp"
 #include "causal/parts.hpp"
+#include "coordinator/contexts.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/own_zone.hpp"
 #include "coordinator/reachability.hpp"

@@ -11,6 +11,7 @@
 #include "base/release.hpp"
 #include "causal/retry.hpp"
 #include "causal/visibility.hpp"
+#include "coordinator/contexts.hpp"
 #include "coordinator/reachability.hpp"
 #include "ring/stand_ins.hpp"
 #include "wire/object_bytes.hpp"

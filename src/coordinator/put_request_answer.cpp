@@ -8,8 +8,8 @@
 #include "base/planted.hpp"
 #include "causal/context_token.hpp"
 #include "causal/visibility.hpp"
+#include "coordinator/contexts.hpp"
 #include "coordinator/put_request.hpp"
-#include "coordinator/reachability.hpp"
 
 namespace starling::coordinator {
 

@@ -5,7 +5,7 @@
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
 #include "causal/context_token.hpp"
-#include "coordinator/reachability.hpp"
+#include "coordinator/contexts.hpp"
 
 namespace starling::coordinator {
 

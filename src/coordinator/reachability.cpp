@@ -2,13 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "coordinator/context_secrets.hpp"
-
-#include <algorithm>
-
-#include "base/planted.hpp"
-#include "causal/attempts.hpp"
-
 namespace starling::coordinator {
 
 std::uint32_t reachable_places(const ReplicaSet& replicas, const Step& step) {
@@ -30,25 +23,6 @@ Result<void> enough_reachable(const ReplicaSet& replicas, const Quorum& quorum, 
 bool awaits_joiner(PartitionId partition, const Step& step) {
   const auto joiner = step.view.ring.newcomer(partition);
   return joiner && *joiner != step.self && !step.view.peers.known(*joiner);
-}
-
-Result<causal::VersionVector> open_context(Token key, BytesView context, const Step& step) {
-  const ring::Ring& ring = step.view.ring;
-  auto seen = open_context(step.founders_secret, ring.policy(), key, context);
-  const auto is_reachable = [&](const ring::Member& member) { return step.reachable(member.id); };
-  if (seen || ring.policy().secret ||
-      2 * std::ranges::count_if(ring.members(), is_reachable) > std::ssize(ring.members()))
-    return seen;
-  return fail(ErrorCode::unavailable, unknown_secret_message);
-}
-
-bool names_replaced(const Step& step) {
-  return step.view.ring.policy().allows(ring::Feature::replaced_ids) && !planted(Bug::replaced_write_not_named);
-}
-
-Bytes seal_context(Token key, const causal::Object& read, const Step& step) {
-  const causal::WriteIds ids = names_replaced(step) ? causal::value_ids(read) : causal::WriteIds();
-  return causal::seal_context(step.signing_secret(), key, read.context, ids);
 }
 
 Error ring_unsettled() {

@@ -303,12 +303,17 @@ TEST_CASE("retries: an age without a request id is refused") {
 /// Until the next upgrade is finished, a context does not name the writes that it covers.
 constexpr wire::Version without_names = ring::Feature::replaced_ids.since.protocol - 1;
 
-TEST_CASE("retries: a retry learns from the replacing write of an attempt on a replica that is cut off") {
-  RetryScene scene;
+/// Leaves a put's first attempt on node 0, which stays cut off, and deletes it through node 1.
+void delete_stranded_attempt(RetryScene& scene) {
   scene.begin(Retried::put);
   scene.strand(0);
   scene.start(0);
   scene.write(1, {.tombstone = true, .context = scene.read(0, one_replica).context});
+}
+
+TEST_CASE("retries: a retry learns from the replacing write of an attempt on a replica that is cut off") {
+  RetryScene scene;
+  delete_stranded_attempt(scene);
   CHECK(scene.retry(1) == RetryScene::done);
   CHECK(scene.values(1).empty());
   scene.check_everywhere({});
@@ -316,10 +321,7 @@ TEST_CASE("retries: a retry learns from the replacing write of an attempt on a r
 
 TEST_CASE("retries: an attempt that only one replica has shown is not repeated") {
   RetryScene scene(3, without_names);
-  scene.begin(Retried::put);
-  scene.strand(0);
-  scene.start(0);
-  scene.write(1, {.tombstone = true, .context = scene.read(0, one_replica).context});
+  delete_stranded_attempt(scene);
   SUBCASE("while that replica is cut off") { CHECK(scene.retry(1) == RetryScene::in_doubt); }
   SUBCASE("after anti-entropy") {
     scene.heal();
@@ -332,10 +334,7 @@ TEST_CASE("retries: an attempt that only one replica has shown is not repeated")
 
 TEST_CASE("retries: a retry waits for a slow replica that alone knows its first attempt") {
   RetryScene scene(3, without_names);
-  scene.begin(Retried::put);
-  scene.strand(0);
-  scene.start(0);
-  scene.write(1, {.tombstone = true, .context = scene.read(0, one_replica).context});
+  delete_stranded_attempt(scene);
   const Instant stalled_until = scene.world.now() + 4s;
   scene.world.host(0).disk().stall(4s);
   scene.world.heal();

@@ -6,7 +6,7 @@
 
 #include "atomic/batch.hpp"
 #include "base/cluster_time.hpp"
-#include "coordinator/reachability.hpp"
+#include "coordinator/contexts.hpp"
 #include "coordinator/retries.hpp"
 #include "sim/world/keys.hpp"
 
