@@ -19,21 +19,21 @@ namespace starling::sim {
 namespace {
 
 /// A site marks its retry records and attempts by itself. A copy from a backup or a link names no replaced writes.
-bool are_same_write(causal::Sibling a, causal::Sibling b, bool has_sites) {
-  if (has_sites) a.flags |= causal::write_replaced_flag;
-  if (has_sites) b.flags |= causal::write_replaced_flag;
+bool are_same_write(causal::Sibling a, causal::Sibling b, bool across_sites) {
+  if (across_sites) a.flags |= causal::write_replaced_flag;
+  if (across_sites) b.flags |= causal::write_replaced_flag;
   if (a.replaces.empty() || b.replaces.empty()) a.replaces = b.replaces;
   return a == b;
 }
 
 /// Rule 6, on what is there in the end: a dot names one write of one key.
-void check_dots(const std::vector<Holding>& holdings, bool has_sites, Verdict& verdict) {
+void check_dots(const std::vector<Holding>& holdings, Verdict& verdict) {
   std::map<causal::Dot, std::pair<const Holding*, const causal::Sibling*>> named;
   for (const Holding& holding : holdings) {
     for (const causal::Sibling& sibling : holding.object.siblings) {
       const auto [first, fresh] = named.try_emplace(sibling.dot, &holding, &sibling);
       const auto [other, known] = first->second;
-      if (fresh || (other->key == holding.key && are_same_write(*known, sibling, has_sites))) continue;
+      if (fresh || (other->key == holding.key && are_same_write(*known, sibling, other->site != holding.site))) continue;
       verdict.report("no dot twice", holding.key,
                      fmt::format("dot {} of actor {} is one write on {} and another on {}", sibling.dot.n,
                                  to_string(sibling.dot.actor), host_label(other->site, other->host),
@@ -45,7 +45,7 @@ void check_dots(const std::vector<Holding>& holdings, bool has_sites, Verdict& v
 }  // namespace
 
 void check(const History& history, const Ending& ending, Verdict& verdict) {
-  check_dots(ending.holdings, ending.sites.size() > 1, verdict);
+  check_dots(ending.holdings, verdict);
   std::map<std::size_t, std::vector<OpId>> by_key;
   for (OpId id = 0; id < history.ops.size(); ++id) by_key[history.ops[id].key].push_back(id);
   std::map<std::size_t, std::vector<Holding>> held;
