@@ -184,6 +184,8 @@ enum class Bug : std::uint8_t {
   first_seen_renewed,
   repeat_reads_again,
   overtaken_attempt_runs,
+  id_outlives_window,
+  periods_not_compared,
 
   // collections
   query_past_short_page,

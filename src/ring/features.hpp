@@ -152,6 +152,8 @@ struct Feature {
   static constexpr ClusterFeature replaced_ids{since("0.7.0")};
   /// Every node honours the receipt or the idempotency record of a write that was not applied (atomic/batch.cpp).
   static constexpr ClusterFeature unapplied_receipts{since("0.7.0")};
+  /// An idempotency key that is used again after its window gives another request id (IdempotencyRecord::period).
+  static constexpr ClusterFeature idempotency_periods{since("0.7.0")};
 };
 
 }  // namespace starling::ring

@@ -171,6 +171,38 @@ TEST_CASE("after a failed condition, the idempotency key serves a repeat or anot
   }
 }
 
+TEST_CASE("a repeat after the window is a new write") {
+  IdempotencyScene scene;
+  REQUIRE(scene.http(0, {"POST", "/v1/bucket/set", R"({"name": "seats", "items": "atomic"})"}).status == 200);
+  for (int round = 0; round < 2; ++round) {
+    for (const KeyedWrite& write : keyed_writes(0)) {
+      CAPTURE(write.request.target);
+      REQUIRE(scene.http(0, write.set("1")).status == 200);
+      CHECK(scene.http(1, write.request).status == 200);
+      CHECK(scene.value(write.target) == write.result);
+    }
+    scene.world.run_for(2h);
+  }
+}
+
+TEST_CASE("a repeat after the window that states its age is no new write") {
+  IdempotencyScene scene;
+  for (const std::string age : {"2h", "61m"}) {  // the second is wrong by almost a window
+    const std::string plain = fmt::format("/v1/kv/{}", age), atomic = fmt::format("/v1/atomic/{}", age);
+    const auto write = [&](const std::string& more) {
+      return std::pair(scene.http(0, keyed({"PUT", plain + "?replace" + more, "old"})).status,
+                       scene.http(0, keyed({"POST", atomic + "?add=1" + more})).status);
+    };
+    REQUIRE(write("") == std::pair(200, 200));
+    scene.http(1, {"PUT", plain + "?replace", "new"});
+    scene.world.run_for(2h);
+    const auto [put, add] = write(fmt::format("&retry_age={}", age));
+    if (age == "2h") CHECK((put == 200 && add == 200));
+    CHECK(scene.value(plain) == "new");
+    CHECK(scene.value(atomic) == "1");
+  }
+}
+
 TEST_CASE("all attempts of a streamed large value store one value") {
   IdempotencyScene scene;
   for (HostIndex host = 0; host < 3; ++host)

@@ -8,7 +8,7 @@
 namespace starling::gateway {
 namespace {
 
-constexpr std::uint8_t record_format = 1;
+constexpr std::uint8_t record_format = 1, format_with_period = 2;
 constexpr std::size_t record_name_bytes = 12;
 constexpr std::size_t usual_record_bytes = 128;
 
@@ -68,23 +68,26 @@ port::ScanReply read_range_answer(ByteReader& in) {
 
 Bytes encode(const IdempotencyRecord& record) {
   ByteWriter out(usual_record_bytes);
-  out.byte(record_format);
+  out.byte(record.period != 0 ? format_with_period : record_format);
   out.fixed64(record.fingerprint);
   out.varint(record.attempt);
   out.varint(record.first_seen_ms);
   out.sized_bytes(record.upload);
   out.sized_bytes(record.answer);
+  if (record.period != 0) out.varint(record.period);
   return std::move(out).take();
 }
 
 std::optional<IdempotencyRecord> decode_idempotency_record(BytesView bytes) {
   ByteReader in(bytes);
-  in.require(in.byte() == record_format);
+  const std::uint8_t format = in.byte();
+  in.require(format == record_format || format == format_with_period);
   IdempotencyRecord record{.fingerprint = in.fixed64(),
                            .attempt = in.varint(),
                            .first_seen_ms = in.varint(),
                            .upload = Bytes(in.sized_bytes()),
-                           .answer = Bytes(in.sized_bytes())};
+                           .answer = Bytes(in.sized_bytes()),
+                           .period = format == format_with_period ? in.varint() : 0};
   in.require(record.upload.empty() || record.upload.size() == format::large::UploadId::bytes);
   return in.finished() ? std::optional(std::move(record)) : std::nullopt;
 }

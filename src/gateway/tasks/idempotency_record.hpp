@@ -16,10 +16,13 @@ struct IdempotencyRecord {
   std::uint64_t first_seen_ms{};  ///< no attempt of the write ran before this time
   Bytes upload{};                 ///< the id under which all attempts commit a streamed large value; else empty
   Bytes answer{};                 ///< from encode_answer(); empty until an attempt has succeeded
+  /// Is part of the write's request id, which replicas can remember for longer than this record lives. It numbers the
+  /// interval, as long as the key's window, in which the first attempt was sent. 0: the id does not depend on the time.
+  std::uint64_t period{};
 
   /// Returns the record which says that an attempt was answered at this time, and has not been applied.
-  static IdempotencyRecord of_unapplied(std::uint64_t fingerprint, std::uint64_t answered_ms) {
-    return {.fingerprint = fingerprint, .first_seen_ms = answered_ms};
+  static IdempotencyRecord of_unapplied(std::uint64_t fingerprint, std::uint64_t answered_ms, std::uint64_t period) {
+    return {.fingerprint = fingerprint, .first_seen_ms = answered_ms, .period = period};
   }
   bool is_of_unapplied() const { return attempt == 0 && answer.empty(); }
 };

@@ -97,13 +97,21 @@ void IdempotentWrite::read_records(const Then<const Records&>& then) {
     for (const Bytes& value : read.values) {
       auto record = decode_idempotency_record(value);
       if (!record) return give_up({ErrorCode::in_doubt, "a newer release has had this write: send it to that node"});
-      if (record->is_of_unapplied() && !was_overtaken_by(*record)) continue;
-      if (record->is_of_unapplied())
-        return give_up({ErrorCode::in_doubt, "a later attempt of this write has been answered: send it again"});
+      if (record->is_of_unapplied()) {
+        if (was_overtaken_by(*record))
+          return give_up({ErrorCode::in_doubt, "a later attempt of this write has been answered: send it again"});
+        if (own_.first_seen_ms == 0) own_.period = record->period;  // an atomic key may have a receipt for that id
+        continue;
+      }
       is_retry_ |= record->attempt != own_.attempt && !planted(Bug::repeat_taken_for_first);
       records.push_back(*std::move(record));
     }
-    if (!answer_from(records)) then(records);
+    if (answer_from(records)) return;
+    // One of two such attempts may have run alone, and nothing tells which.
+    const auto differs = [&](const IdempotencyRecord& one) { return one.period != records.front().period; };
+    if (std::ranges::any_of(records, differs) && !planted(Bug::periods_not_compared))
+      return give_up({ErrorCode::in_doubt, "two attempts of this write have raced: send it again, or read the key"});
+    then(records);
   });
 }
 
@@ -150,6 +158,7 @@ void IdempotentWrite::announce(const Records& earlier) {
     return key_.is_request_id ? write_() : give_up(ring::refusal_of(ring::Feature::idempotency_keys));
   }
   own_.first_seen_ms = time_.ago(elapsed_ms());
+  if (!earlier.empty() || own_.period == 0) own_.period = earlier.empty() ? new_period() : earlier.front().period;
   if (!earlier.empty() && !planted(Bug::first_seen_renewed)) {
     const auto& first = *std::ranges::min_element(earlier, {}, &IdempotencyRecord::first_seen_ms);
     own_.first_seen_ms = first.first_seen_ms;
@@ -199,7 +208,7 @@ void IdempotentWrite::end(Outcome&& outcome) {
   if (!answer.empty())
     put = record_write(encode(IdempotencyRecord{.fingerprint = own_.fingerprint, .answer = answer}));
   else if (depends_on_key && task_.gateway().access.policy().allows(ring::Feature::unapplied_receipts))
-    put = record_write(encode(IdempotencyRecord::of_unapplied(own_.fingerprint, time_.earliest.unix_ms)));
+    put = record_write(encode(IdempotencyRecord::of_unapplied(own_.fingerprint, time_.earliest.unix_ms, own_.period)));
   // If this fails, the next attempt is an ordinary retry.
   send(put, &port::PutRequest::w, [this, outcome](port::ClientReply&&) { done_(Outcome(outcome)); });
 }
@@ -219,16 +228,28 @@ Options IdempotentWrite::options() const {
   const bool keeps_id = (key_.is_request_id && ring::is_register(terms_.key.kind)) ||
                         !task_.gateway().older_member(ring::Feature::derived_request_ids).empty();
   if (options.request_id == 0 || !keeps_id)
-    options.request_id = single_write | hash_words(record_key_.token.value, terms_.fingerprint) >> 12;
+    options.request_id = single_write | hash_words(record_key_.token.value + own_.period, terms_.fingerprint) >> 12;
   options.delay_ms += elapsed_ms();
   // Attempts without a majority can miss each other. Each runs as a retry, whose retry record makes them one in a join.
   if (key_.is_request_id && names_single_write(options.request_id) && small_level(task_.gateway(), terms_.key, options))
     options.retry_age_ms = options.retry_age_ms.value_or(0);
+  // The first attempt's record may be gone, and its period is then only an estimate. So the write may have any age.
+  if (own_.period != 0 && options_.retry_age_ms >= static_cast<std::uint64_t>(key_.window / 1ms))
+    options.delay_ms = ring::ttl_ms_max - std::min(*options_.retry_age_ms, ring::ttl_ms_max);
   if (!is_retry_) return options;
   // The core adds the two. Only the first shortens a TTL, which an estimate must not do.
   const std::uint64_t stated_ms = options.retry_age_ms.emplace(options_.retry_age_ms.value_or(0));
   options.delay_ms = std::max(stated_ms + options.delay_ms, age_ms()) - stated_ms;
   return options;
+}
+
+std::uint64_t IdempotentWrite::new_period() const {
+  // A UUID as request id is never meant for another write, and its attempts may have no majority to meet at.
+  if (key_.is_request_id || !task_.gateway().access.policy().allows(ring::Feature::idempotency_periods)) return 0;
+  if (planted(Bug::id_outlives_window)) return 0;
+  const auto window_ms = static_cast<std::uint64_t>(key_.window / 1ms);
+  const std::uint64_t offset_ms = record_key_.token.value % window_ms;  // no period ends on the hour for all keys
+  return 1 + (time_.ago(elapsed_ms() + options_.retry_age_ms.value_or(0)) + offset_ms) / window_ms;
 }
 
 std::uint64_t IdempotentWrite::elapsed_ms() const {

@@ -59,6 +59,8 @@ class IdempotentWrite final : public Task::State {
   /// for its own level, because such writes have always worked without a majority.
   template <class Request>
   void send(Request request, QuorumLevel Request::*level, const Then<port::ClientReply&&>& then);
+  /// Returns the period of a write that has no record yet.
+  std::uint64_t new_period() const;
   std::uint64_t elapsed_ms() const;
   std::uint64_t age_ms() const;
 

@@ -53,6 +53,33 @@ std::vector<Violation> claim_in_frozen_node() {
   return {};
 }
 
+std::vector<Violation> daily_add() {
+  IdempotencyScene scene;
+  for (int day = 0; day < 2; ++day) {
+    scene.http(0, HttpRequest{"POST", "/v1/atomic/k?add=1"}.with("Idempotency-Key", "daily"));
+    scene.world.run_for(61min);
+  }
+  if (scene.value("/v1/atomic/k") == "2") return {};
+  return {{"idempotency", "a write after the window has had no effect"}};
+}
+
+/// The first attempt was held up for most of a window, and arrives together with its retry.
+std::vector<Violation> attempts_of_two_periods() {
+  IdempotencyScene scene;
+  for (int key = 0; key < 10; ++key) scene.http(0, {"PUT", fmt::format("/v1/atomic/{}", key), "0"});
+  scene.world.run_for(55min);
+  for (int key = 0; key < 10; ++key) {
+    const std::string target = fmt::format("/v1/atomic/{}", key);
+    for (const HostIndex host : {0U, 1U}) {
+      const HttpRequest add{"POST", target + (host == 0 ? "?add=1" : "?add=1&retry_age=50m")};
+      send_http(scene.world.host(host), add.with("Idempotency-Key", "a"), [](const HttpResponse&) {});
+    }
+    scene.world.run_for(1s);
+    if (scene.value(target) == "2") return {{"idempotency", "two attempts of one add have both applied"}};
+  }
+  return {};
+}
+
 }  // namespace
 
 std::span<const PlantedHistory> idempotency_histories() {
@@ -61,6 +88,8 @@ std::span<const PlantedHistory> idempotency_histories() {
       {Bug::first_seen_renewed, "idempotency", "all nodes restart before a repeat", forgotten_http_overwrite},
       {Bug::repeat_reads_again, "idempotency", "all nodes restart before a repeat", forgotten_conditional_write},
       {Bug::overtaken_attempt_runs, "idempotency", "a claim waits in a frozen node", claim_in_frozen_node},
+      {Bug::id_outlives_window, "idempotency", "a job uses one idempotency key each time", daily_add},
+      {Bug::periods_not_compared, "idempotency", "a period ends between two attempts", attempts_of_two_periods},
   });
   return histories;
 }
