@@ -224,7 +224,7 @@ Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const R
 
 /// An answer must end its write. If a retry is not applied, an earlier attempt may still be on its way, and find the
 /// key changed. So the retry leaves a receipt all the same. It holds the answer, except for a long value.
-void record_unapplied(Register& state, const Job& job, const wire::AtomicResult& result) {
+void record_unapplied(Register& state, Job& job, const wire::AtomicResult& result) {
   Receipt receipt{.fingerprint = unapplied_fingerprint(job.fingerprint),
                   .version = result.version,
                   .session = job.operation.session,
@@ -238,6 +238,7 @@ void record_unapplied(Register& state, const Job& job, const wire::AtomicResult&
     receipt.reply = std::move(out).take();
   }
   state.receipts.add(std::move(receipt));
+  job.is_in_state = true;  // the receipt decides later attempts, so this one can no longer be refused
 }
 
 Result<wire::AtomicResult> repeat_unapplied(const Register& state, const Job& job, const Receipt& receipt,

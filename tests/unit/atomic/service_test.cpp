@@ -215,6 +215,16 @@ TEST_CASE_FIXTURE(PaxosWorld, "a write is in doubt only once it was proposed") {
   CHECK(row(a).live() == (expected == ErrorCode::in_doubt));
 }
 
+TEST_CASE_FIXTURE(PaxosWorld, "a retry is in doubt once the receipt that it was not applied is proposed") {
+  delay<wire::AtomicAccepted>(a, b, c);
+  auto retry = removal();
+  retry.request_id = 7;
+  retry.retry_age_ms = 0;
+  const Outcome& outcome = ask(a, retry);
+  run_for(5s);
+  CHECK(fails_with(outcome, ErrorCode::in_doubt));
+}
+
 TEST_CASE_FIXTURE(PaxosWorld, "full disks refuse writes, and still read and delete") {
   host(a).disk.fill(true);
   CHECK(ask(a, put("x")).value().applied);
