@@ -63,6 +63,8 @@ class IdempotentOperation final : public Task::State {
   }
 
   void begin(WriteTerms terms) {
+    // The stated age does not include the time in which the value has arrived.
+    if (operation_.options.retry_age_ms) operation_.options.delay_ms += (task_.gateway().now() - began_) / 1ms;
     auto& attempt = task_.make<IdempotentWrite>(key(), std::move(terms), operation_.options,
                                                 [this](Outcome&& outcome) { task_.finish(std::move(outcome)); });
     attempt.begin([this, &attempt] { write(attempt); });
@@ -96,6 +98,7 @@ class IdempotentOperation final : public Task::State {
 
   Task& task_;
   Operation operation_;
+  Instant began_ = task_.gateway().now();
 };
 
 }  // namespace

@@ -126,6 +126,7 @@ void Session::on_head() {
   const Request& request = parser_.request();
   now_.refusal = open();
   if (!request.has_body) return;
+  if (now_.operation.options.retry_age_ms) now_.retry_arrived = channel_.gateway().now();
   if (now_.refusal) return respond(*std::move(now_.refusal));
   on_body();
   if (!closing_ && request.has("expect") && !request.http_1_0) output_ += "HTTP/1.1 100 Continue\r\n\r\n";
@@ -162,6 +163,8 @@ void Session::on_whole() {
   if (now_.body == Codec::Body::none && !is_empty_body(std::exchange(parser_.request().body, {})))
     return respond(unwanted_body(parser_.request(), now_.endpoint));
   Operation operation = std::move(now_.operation);
+  if (operation.options.retry_age_ms && parser_.request().has_body)
+    operation.options.delay_ms += (channel_.gateway().now() - now_.retry_arrived) / 1ms;
   if (now_.body != Codec::Body::none)
     if (auto decoded = now_.codec->decode_body(operation, std::exchange(parser_.request().body, {})); !decoded)
       return respond(error_response(decoded.error()));

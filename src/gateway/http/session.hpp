@@ -35,6 +35,7 @@ class Session final : public Conversation {
     bool responding{};
     bool downloading{};
     bool keep_alive{};
+    Instant retry_arrived;  ///< the head of a request that states its age
   };
 
   void parse(BytesView bytes) override;

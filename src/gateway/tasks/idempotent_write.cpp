@@ -234,7 +234,7 @@ Options IdempotentWrite::options() const {
   if (key_.is_request_id && names_single_write(options.request_id) && small_level(task_.gateway(), terms_.key, options))
     options.retry_age_ms = options.retry_age_ms.value_or(0);
   // The first attempt's record may be gone, and its period is then only an estimate. So the write may have any age.
-  if (own_.period != 0 && options_.retry_age_ms >= static_cast<std::uint64_t>(key_.window / 1ms))
+  if (own_.period != 0 && options_.retry_age_ms && 1ms * stated_age_ms() >= key_.window)
     options.delay_ms = ring::ttl_ms_max - std::min(*options_.retry_age_ms, ring::ttl_ms_max);
   if (!is_retry_) return options;
   // The core adds the two. Only the first shortens a TTL, which an estimate must not do.
@@ -249,7 +249,7 @@ std::uint64_t IdempotentWrite::new_period() const {
   if (planted(Bug::id_outlives_window)) return 0;
   const auto window_ms = static_cast<std::uint64_t>(key_.window / 1ms);
   const std::uint64_t offset_ms = record_key_.token.value % window_ms;  // no period ends on the hour for all keys
-  return 1 + (time_.ago(elapsed_ms() + options_.retry_age_ms.value_or(0)) + offset_ms) / window_ms;
+  return 1 + (time_.ago(elapsed_ms() + stated_age_ms()) + offset_ms) / window_ms;
 }
 
 std::uint64_t IdempotentWrite::elapsed_ms() const {

@@ -61,6 +61,7 @@ class IdempotentWrite final : public Task::State {
   void send(Request request, QuorumLevel Request::*level, const Then<port::ClientReply&&>& then);
   /// Returns the period of a write that has no record yet.
   std::uint64_t new_period() const;
+  std::uint64_t stated_age_ms() const { return options_.retry_age_ms.value_or(0) + options_.delay_ms; }
   std::uint64_t elapsed_ms() const;
   std::uint64_t age_ms() const;
 

@@ -154,6 +154,17 @@ TEST_CASE("a retry whose precondition fails is in doubt, because its first attem
   CHECK(client.answer_with(port::GetReply{{"first"}, "seen"}).contains("IN_DOUBT"));
 }
 
+TEST_CASE("the time in which a retry's body arrives counts toward its age") {
+  HttpClient client;
+  Instant now;
+  client.gateway.now = [&] { return now; };
+  const std::string retry = request("PUT /v1/kv/k?request_id=7&retry_age=1s", {}, "value");
+  client.send(retry.substr(0, retry.size() - 1));
+  now = Instant{40s};
+  client.send(retry.substr(retry.size() - 1));
+  CHECK(client.newest<port::PutRequest>().delay_ms == 40'000);
+}
+
 TEST_CASE("the keys of a bucket come page by page, with their values or without") {
   const port::ScanReply page{{{"a", {"1"}, "c"}, {"ab", {"2", "3"}, "d"}}, "next"};
   HttpClient client;
