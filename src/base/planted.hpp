@@ -179,6 +179,7 @@ enum class Bug : std::uint8_t {
   unapplied_retry_not_recorded,
   unchosen_row_listed,
   uncertain_replica_votes,
+  leaver_not_awaited,
   distant_ring_adopted,
   repeat_taken_for_first,
   first_seen_renewed,

@@ -13,9 +13,10 @@ namespace {
 /// Format 3 appends the policy. It is used only for a policy that is not empty, because older releases refuse it.
 /// The machine of each member follows, if any member names one. Format 4 always has the machines, and then the
 /// incarnations, the fences, the ancestors, has_moved and replicas_before. Format 5 appends each member's slice, if any
-/// member has one.
+/// member has one. In format 6, the standing of a member has `awaited_bit`.
 constexpr std::uint8_t format_without_policy = required_release(Upgrade::none).ring_format;
 constexpr std::uint8_t format_with_policy = Feature::policy.since.ring_format;
+constexpr std::uint8_t awaited_bit = 0x80;
 constexpr std::size_t member_bytes_min = 8 + 1 + 1 + 1;
 constexpr std::uint64_t lineages_max = 1024;
 
@@ -27,13 +28,15 @@ std::vector<Member> read_members(ByteReader& in) {
     const NodeId id{in.fixed64()};
     const BytesView zone = in.sized_bytes();
     const std::uint64_t weight = in.varint();
-    const std::uint8_t standing = in.byte();
+    const std::uint8_t byte = in.byte(), standing = byte & ~awaited_bit;
+    in.require(byte == standing || standing == static_cast<std::uint8_t>(Standing::leaving));
     in.require(weight <= weight_max && standing <= static_cast<std::uint8_t>(last_standing) &&
                (members.empty() || members.back().id < id));
     members.push_back({.id = id,
                        .zone = std::string(zone),
                        .weight = static_cast<std::uint32_t>(weight),
-                       .standing = static_cast<Standing>(standing)});
+                       .standing = static_cast<Standing>(standing),
+                       .is_awaited = byte != standing});
   }
   return members;
 }
@@ -138,7 +141,7 @@ Bytes encode(const Ring& ring) {
     out.fixed64(member.id.value);
     out.sized_bytes(member.zone);
     out.varint(member.weight);
-    out.byte(static_cast<std::uint8_t>(member.standing));
+    out.byte(static_cast<std::uint8_t>(member.standing) | (member.is_awaited ? awaited_bit : 0));
   }
   out.varint(parts.present.size());
   for (const Epoch version : parts.versions) out.varint(parts.epoch.value - version.value);

@@ -36,7 +36,11 @@ struct Member {
   Epoch stale_before{};
   /// Orders the members of a machine (ring/slices.hpp). 0: not numbered.
   std::uint32_t slice{};
+  /// Of one that leaves: even while it is down, a replica that has lost data is no substitute for it as a source.
+  bool is_awaited{};
 
+  /// Returns whether the writes that only this member has may be lost, once it cannot be reached.
+  bool is_given_up() const { return standing == Standing::leaving && !is_awaited; }
   /// Returns whether tombstones and sweeps do not wait for this member.
   bool excluded() const { return fenced_at && fenced_at == stale_before; }
   friend bool operator==(const Member&, const Member&) = default;

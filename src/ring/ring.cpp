@@ -77,6 +77,8 @@ Result<Ring> Ring::make(RingParts parts) {
   if (!members) return std::unexpected(members.error());
   if (!parts.policy.allows(Feature::machines) && names_machines(*members))
     return fail(ErrorCode::invalid, "a ring names no machines until the upgrade is finished");
+  const bool may_await = parts.policy.allows(Feature::awaited_leavers);  // clients get a ring without its policy
+  for (Member& member : *members) member.is_awaited &= may_await && member.standing == Standing::leaving;
   if (!parts.policy.allows(Feature::slices) && has_slices(*members))
     return std::unexpected(refusal_of(Feature::slices));
 

@@ -227,6 +227,8 @@ constexpr std::array all = std::to_array<Mutant>({
      needs_history},
     {Bug::uncertain_replica_votes, "uncertain_replica_votes", "a replica votes although its last vote is unreadable",
      needs_history},
+    {Bug::leaver_not_awaited, "leaver_not_awaited", "a removal copies from a replica that has lost data",
+     needs_history},
     {Bug::distant_ring_adopted, "distant_ring_adopted", "a ring is adopted although it is too far ahead to be compared",
      needs_history},
     {Bug::repeat_taken_for_first, "repeat_taken_for_first", "an attempt overlooks the records of its idempotency key",

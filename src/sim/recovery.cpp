@@ -28,6 +28,23 @@ bool has_lost_joiner(World& world) {
          });
 }
 
+/// Follows the advice of the status if a recovering replica waits for a member that is lost for good.
+bool remove_awaited(World& world) {
+  const auto ring = newest_ring(world);
+  if (!ring) return false;
+  port::ChangeRequest removal = forced_removal_of_the_lost(world, *ring);
+  removal.force = false;
+  removal.skip_checks = true;
+  const auto advises_it = [](const port::Problem& problem) { return problem.what.contains("That waits for"); };
+  for (HostIndex host = 0; host < world.hosts() && !removal.nodes.empty(); ++host) {
+    const auto reply = world.host(host).ready() ? world.ask(host, port::StatusRequest{}) : std::nullopt;
+    const auto* status = reply ? std::get_if<port::StatusReply>(&*reply) : nullptr;
+    if (status != nullptr && std::ranges::any_of(status->problems, advises_it))
+      return world.ask(host, removal).has_value();
+  }
+  return false;
+}
+
 }  // namespace
 
 Recovery::Recovery(World& world, Clients& clients, const History& history, const RecoveryConfig& config)
@@ -35,7 +52,8 @@ Recovery::Recovery(World& world, Clients& clients, const History& history, const
 
 bool Recovery::reunite() {
   if ((config_.ring_changes || has_lost_joiner(world_)) && !settle()) return false;
-  return is_reunited_ = find_each_other();
+  if (!find_each_other()) return false;
+  return is_reunited_ = !remove_awaited(world_) || (settle() && find_each_other());
 }
 
 Dump Recovery::run(const std::function<void()>& before_writes) {

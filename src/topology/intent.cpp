@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted.hpp"
 #include "ring/change.hpp"
 #include "ring/next_assignment.hpp"
 #include "ring/slices.hpp"
@@ -75,6 +76,7 @@ Result<std::vector<ring::Member>> members_after(const ring::Ring& ring, const In
     const auto member = std::ranges::find(members, leaver, &ring::Member::id);
     if (member == members.end()) return fail(ErrorCode::invalid, "that node is not a member");
     member->standing = ring::Standing::leaving;
+    member->is_awaited = intent.awaits_leavers && !planted(Bug::leaver_not_awaited);
   }
   const auto stays = [](const ring::Member& member) { return member.standing != ring::Standing::leaving; };
   if (std::ranges::none_of(members, stays))

@@ -20,6 +20,7 @@ struct Intent {
   std::vector<ring::Member> relabelled{};  ///< members with their new zone, machine and weight
   std::uint32_t replicas{};                ///< the new replica count, or 0
   bool regroup{};                          ///< numbers the slices of an ungrouped ring (ring/slices.hpp)
+  bool awaits_leavers{};                   ///< see ring::Member::is_awaited
 
   bool empty() const { return come.empty() && go.empty() && relabelled.empty() && replicas == 0 && !regroup; }
 };

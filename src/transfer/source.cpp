@@ -28,7 +28,7 @@ std::uint32_t page_bytes_for(NodeId peer, const port::View& view) {
 /// dead, nothing better will come than what is left.
 bool replaces_the_dead(PartitionId partition, const port::View& view) {
   return std::ranges::any_of(view.ring.write_lists(partition)[0], [&](NodeId node) {
-    return view.ring.find(node)->standing == ring::Standing::leaving && !view.peers.reachable(node);
+    return view.ring.find(node)->is_given_up() && !view.peers.reachable(node);
   });
 }
 

@@ -74,6 +74,12 @@ ring::Ring changing_ring() {
   return ring::Ring::make(std::move(parts)).value();
 }
 
+ring::Ring ring_with_awaited_leaver() {
+  ring::RingParts parts = ring::with_policy(changing_ring(), {.upgrade = ring::Upgrade::to_0_7}).parts();
+  parts.members[1].is_awaited = true;
+  return ring::Ring::make(std::move(parts)).value();
+}
+
 ring::Ring ring_with_policy() {
   ring::RingParts parts = changing_ring().parts();
   const ring::Grants grants{.read = {"a", "b"}, .write = {"c"}, .read_all = true, .backup = true};
@@ -135,6 +141,7 @@ golden::Lines all_records() {
       {"context_with_ids",
        causal::seal_context(cluster.secret, token, object().context, replacing_object().siblings[0].replaces)},
       {"ring_of_0_7", encode(ring::with_policy(changing_ring(), {.upgrade = ring::Upgrade::to_0_7}))},
+      {"ring_with_awaited_leaver", ring::encode(ring_with_awaited_leaver())},
       {"ring_chain", topology::RingChain(changing_ring(), 1, std::array<std::uint64_t, 2>{2, 3}).encode()},
       {"row", storage::encode_row(token, object())},
       {"partition", storage::encode_kept(PartitionId{1}, causal::PartitionState(ours, 3, seen()))},
@@ -183,6 +190,7 @@ TEST_CASE("released records are read") {
   const auto bytes = [&](const char* name) { return golden::from_hex(kept.at(name)); };
   CHECK(causal::decode_object(bytes("object")).value() == object());
   CHECK(causal::decode_seen(bytes("seen")).value() == seen());
+  CHECK(ring::decode_ring(bytes("ring_with_awaited_leaver")).value().members()[1].is_awaited);
   CHECK(storage::decode_row(token, "key", bytes("row")).value() == object());
   CHECK(storage::decode_kept(PartitionId{1}, bytes("partition")).value().state.counter() == 3);
   CHECK(storage::decode_kept(PartitionId{1}, bytes("partition_going")).value().going);

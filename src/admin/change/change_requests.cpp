@@ -55,6 +55,7 @@ Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, 
   const auto joiners = roster.waiting(now);
   const auto known = membership::everybody(roster.membership.members(), joiners);
   topology::Intent intent{.come = {}, .go = {}, .swap = request.kind == Kind::replace, .replicas = request.replicas};
+  intent.awaits_leavers = !request.skip_checks;
   for (std::size_t place = 0; place < request.nodes.size(); ++place) {
     const auto& name = request.nodes[place];
     // A successor has its predecessor's name, and a repeated `remove` must not hit it.

@@ -80,13 +80,14 @@ std::optional<port::Problem> blocked_by_recovery(const health::Roster& roster, I
   for (const auto& [recovering, partitions] : impairments.recovering)
     for (const PartitionId partition : ring.moving_partitions())
       for (const NodeId node : ring.preference_list(partition))
-        if (partitions.contains(partition) && !roster.membership.reachable(node) &&
-            ring.find(node)->standing != ring::Standing::leaving)
+        if (partitions.contains(partition) && !roster.membership.reachable(node) && !ring.find(node)->is_given_up())
           down.insert(node);
   if (down.empty() || ring.stage() != ring::Stage::read_old) return std::nullopt;
   return port::Problem{
       fmt::format("the change of the ring waits for a recovery, which needs {}", names_of(roster.membership, down)),
-      start_advice(roster, down) + ". If it is lost for good, run 'kvcli cluster abort', and then remove it"};
+      start_advice(roster, down) +
+          ". If it is lost for good, run 'kvcli cluster abort', and then remove it with "
+          "--skip-checks, which loses the writes that only these nodes had"};
 }
 
 /// Names the reachable members without which the next change would cost a partition its quorum.

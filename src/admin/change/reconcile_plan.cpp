@@ -205,6 +205,7 @@ class Planner {
   }
 
   ReconcileStep begin(topology::Intent intent, const std::string& message) const {
+    intent.awaits_leavers = true;
     const auto away = topology::away(roster_.view(now_));
     const auto begun = topology::begin(ring_, intent, away);
     if (!begun) return blocked(begun.error().message);

@@ -80,11 +80,11 @@ Result<> ChangeCheck::check_recoveries(Instant now) const {
       if (impairments.down.contains(recovering) || std::ranges::none_of(replicas, is_removed) ||
           2 * std::ranges::count_if(replicas, lacks_writes) <= std::ssize(replicas))
         continue;
-      return unsafe_change(fmt::format(
-          "{} is recovering, and waits for {}. The change would lose the acknowledged writes that only those nodes "
-          "had, "
-          "also of atomic keys: {}. If the disk is lost for good, stop the programs that hold locks first",
-          name_of(roster_->membership, recovering), names_of(roster_->membership, down), start_advice(*roster_, down)));
+      return unsafe_change(
+          fmt::format("{0} is recovering, and waits for {1}. The change would lose the acknowledged writes that only "
+                      "those nodes had, "
+                      "also of atomic keys. Bring {1} back if you can, or else stop the programs that hold locks first",
+                      name_of(roster_->membership, recovering), names_of(roster_->membership, down)));
     }
   return {};
 }

@@ -87,8 +87,8 @@ port::Problem recovering_problem(std::size_t partitions, std::string_view node,
   return {fmt::format("{} partitions of {} are recovering: they accept writes, but other replicas serve reads "
                       "until the missing data is fetched{}",
                       partitions, node, awaited.empty() ? "" : ". That waits for " + membership::listed(awaited)),
-          "it needs all other replicas: keep them running, and remove any that is lost for good. 'kvcli repair now' "
-          "speeds this up"};
+          "it needs all other replicas: keep them running. 'kvcli repair now' speeds this up. If one is lost for good, "
+          "remove it, which loses the writes that only these two nodes had"};
 }
 
 }  // namespace starling::health

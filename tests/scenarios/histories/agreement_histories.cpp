@@ -88,6 +88,38 @@ std::vector<Violation> large_vote_damaged() {
   return {};
 }
 
+std::vector<Violation> removal_meets_recovery() {
+  Scene scene(1, 5, {}, EngineKind::memory, BlackoutScene::one_partition());
+  World& world = scene.world;
+  std::vector<HostIndex> owners;
+  for (const NodeId id : replicas_of(world, 0))
+    for (HostIndex host = 0; host < world.hosts(); ++host)
+      if (world.host(host).id() == id) owners.push_back(host);
+  Host &lagging = world.host(owners[0]), &restored = world.host(owners[1]), &removed = world.host(owners[2]);
+  world.run_for(3s);
+  lagging.kill();
+  const DirectoryCopy snapshot = restored.disk().copy();
+  world.run_for(10s);
+  REQUIRE(std::get<port::AtomicReply>(world.ask(owners[1], BlackoutScene::claim_by("ann")).value()).applied);
+  for (Host* host : {&restored, &removed}) host->kill();
+  lagging.start();
+  world.run_for(15s);
+  const port::ChangeRequest removal{.kind = port::ChangeRequest::Kind::remove, .nodes = {{to_string(removed.id())}}};
+  REQUIRE(std::holds_alternative<port::ChangeReply>(world.ask(owners[0], removal).value()));
+  restored.disk().announce_restores();
+  restored.disk().restore(snapshot);
+  restored.start();
+  world.run_for(2min);
+  const auto status = std::get<port::StatusReply>(world.ask(owners[0], port::StatusRequest{}).value());
+  removed.start();
+  world.run_for(1min);
+  if (std::get<port::AtomicReply>(world.ask(owners[0], BlackoutScene::claim_by("ben")).value()).applied)
+    return {{"linearizability", "a name has two owners"}};
+  if (std::ranges::none_of(status.problems, [](const auto& one) { return one.advice.contains("--skip-checks"); }))
+    return {{"status", "the status does not say how to end the wait"}};
+  return {};
+}
+
 constexpr auto agreement = std::to_array<PlantedHistory>({
     {Bug::voted_as_former_self, "one ring", "a restored voter meets one that missed a ring", restored_voter},
     {Bug::admitted_by_own_vote, "one ring", "a restored voter meets one that missed a ring", restored_voter},
@@ -97,6 +129,7 @@ constexpr auto agreement = std::to_array<PlantedHistory>({
     {Bug::rings_not_compared, "one ring", "an undeclared rollback has led to two rings", two_rings_meet<0>},
     {Bug::distant_ring_adopted, "one ring", "one of two rings is 70 epochs ahead", two_rings_meet<70>},
     {Bug::uncertain_replica_votes, "linearizability", "a large vote is damaged in a blackout", large_vote_damaged},
+    {Bug::leaver_not_awaited, "linearizability", "a replica is restored during a removal", removal_meets_recovery},
     {Bug::recovered_from_majority, "reads", "two of five replicas lose the same write", two_of_five_recover},
 });
 
