@@ -140,11 +140,14 @@ void ActorCheck::conclude(port::Outbox& out) {
     for (const auto& claim : check.claims) doubted_.insert(claim.partition);
   }
   waiting_.clear();
+  const std::size_t unconfirmed = doubted_.size() - ahead;
+  // A lost dot may survive only in a context, where no peer looks for it.
+  if (rolled_back_) doubted_.insert(claimed_.begin(), claimed_.end());
   if (!doubted_.empty())
     out.notice(port::NoticeKind::actor_doubted, ahead > 0 ? port::Severity::warning : port::Severity::info, {},
                fmt::format("{} partitions will issue their next write under a new actor: for {} another replica knows "
                            "more than this data directory, for {} not every replica answered in time{}{}",
-                           doubted_.size(), ahead, doubted_.size() - ahead, silent.empty() ? "" : ": silent were ",
+                           doubted_.size(), ahead, unconfirmed, silent.empty() ? "" : ": silent were ",
                            fmt::join(silent, ", ")));
   if (is_linked_ && (unclean_stop_ || !is_vouched_for_) && !claimed_.empty() && !planted(Bug::actors_kept_unvouched)) {
     doubted_.merge(claimed_);

@@ -117,11 +117,11 @@ TEST_CASE("a witness vouches only for a node that has served in its time") {
   }
 }
 
-TEST_CASE_FIXTURE(Starting, "an actor that somebody knows better is durably in doubt before the node is ready") {
+TEST_CASE_FIXTURE(Starting, "if somebody knows one actor better, all are durably in doubt before the node is ready") {
   reply(second, {PartitionId{1}});
   reply(third, {});
   CHECK_FALSE(check.done());
-  CHECK(doubted() == std::vector{PartitionId{1}});
+  CHECK(doubted() == std::vector{PartitionId{0}, PartitionId{1}});
   answer(stored);
   CHECK(check.done());
 }
@@ -295,7 +295,7 @@ TEST_CASE("a node that may keep a write for a replica is asked too, and what it 
   node.reply(third, {});
   CHECK_FALSE(node.check.done());
   node.reply(second, {PartitionId{1}});
-  CHECK(node.doubted() == std::vector{PartitionId{1}});
+  CHECK(node.doubted() == std::vector{PartitionId{0}, PartitionId{1}});
 }
 
 TEST_CASE("the newcomer of a moving partition is asked too, since it may hold the only copy of a write") {
@@ -309,7 +309,7 @@ TEST_CASE("the newcomer of a moving partition is asked too, since it may hold th
   for (const NodeId replica : {second, third}) node.check.on_reply(replica, {.request = {1}}, node.ring, node.out);
   REQUIRE_FALSE(node.check.done());
   node.reply(joiner, {PartitionId{0}});
-  CHECK(node.doubted() == std::vector{PartitionId{0}});
+  CHECK(node.doubted() == std::vector{PartitionId{0}, PartitionId{1}});
 }
 
 }  // namespace starling::recovery_tests
