@@ -60,7 +60,7 @@ int run_shortest(const Plan& plan) {
 
 /// jemalloc's options. Fresh pages from the kernel would take most of the time of a seed with large values.
 extern "C" {
-const char* malloc_conf = "oversize_threshold:0,dirty_decay_ms:-1";
+const char* malloc_conf = "oversize_threshold:0";
 }
 
 int main(int argc, char** argv) {
