@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace starling::membership {
 
@@ -19,6 +20,11 @@ std::optional<Prober::Failure> Prober::advance(Instant now, port::Outbox& out) {
     return std::nullopt;
   }
   if (stage_ == Stage::indirect) {
+    // On a busy node the answer may have arrived unread, and the target is probably busy too.
+    if (const Duration late = now - deadline_; late > 50ms && !std::exchange(is_extended_, true)) {
+      deadline_ = period_end_ = now + std::min(4 * late, profile_.probe_period);
+      return std::nullopt;
+    }
     stage_ = Stage::idle;
     return Failure{.target = target_, .unconfirmed = helpers_.empty() || !silent_helpers_.empty()};
   }
@@ -36,6 +42,7 @@ void Prober::begin_period(Instant now, port::Outbox& out) {
   }
   const Duration timeout = view_.health().scale(profile_.probe_timeout);
   stage_ = Stage::direct;
+  is_extended_ = false;
   target_ = *target;
   sequence_ = random_.next();
   deadline_ = now + timeout;

@@ -52,6 +52,7 @@ class Prober {
   Rotation rotation_;
 
   Stage stage_{Stage::idle};
+  bool is_extended_{};  ///< this period, because its end was noticed late
   NodeId target_;
   std::uint64_t sequence_{};
   Instant deadline_{never};

@@ -310,6 +310,17 @@ TEST_CASE("a stall of our own drops the verdict it would have brought, and makes
   }
 }
 
+TEST_CASE("a busy node gives a probe more time, once") {
+  LoneMember member(3);
+  member.run_until_sent<wire::Ping>();
+  member.run_for(950ms);
+  member.stall_for(200ms);
+  member.run_for(300ms);
+  CHECK(member.count(NoticeKind::member_suspected) == 0);
+  member.stall_for(500ms);
+  CHECK(member.count(NoticeKind::member_suspected) == 1);
+}
+
 TEST_CASE("before it follows another member's suspicion, a node asks the suspect over an open connection") {
   const NodeId suspect = LoneMember::peer(0), accuser = LoneMember::peer(1);
   auto accused = LoneMember::statement(suspect, MemberState::suspect);
