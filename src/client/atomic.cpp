@@ -22,6 +22,7 @@ void submit_atomic(auto& impl, const protocol::Method& method, Parameters parame
     call->session.emplace();
   }
   call->retry_age = options.retry_age;
+  call->renews_lease = options.if_version > 0U && options.ttl.has_value();
   impl.submit(std::move(call), std::move(then));
 }
 

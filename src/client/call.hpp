@@ -39,6 +39,7 @@ struct Call {
   std::optional<std::chrono::milliseconds> retry_age;  ///< as in api::AtomicOptions
   std::optional<WriteSession> session;  ///< set if `request` lacks a request id; the dispatcher fills in both
   std::optional<Instant> watch_until;   ///< of a watch; each attempt adds the time left to `request`
+  bool renews_lease{};                  ///< it goes before the other calls that wait for a node
   /// Given the reader of a result, or what ended it.
   std::move_only_function<void(api::Result<wire::Reader>)> finish;
 

@@ -98,7 +98,7 @@ std::unique_ptr<Call> Dispatcher::take_out(std::uint32_t msgid) {
 }
 
 void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
-  call.is_held = false;
+  const bool was_held = std::exchange(call.is_held, false);
   if (router_.dial_for(call)) disturbed_ = Loop::now();
   call.asked = router_.choose(call);
   if (!call.asked) {
@@ -111,7 +111,7 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   }
   if (const Features missing = call.request.needs() & ~call.asked->features(); missing != 0)
     return finish_failed(msgid, call, missing_features_error(call, missing));
-  if (call.token && !call.watch_until && !admit(msgid, call)) return;
+  if (call.token && !call.watch_until && !admit(msgid, call, was_held)) return;
   call.attempt_began = Loop::now();
   if (call.watch_until) {
     // Silence is normal for so long. The endpoint's greetings detect a frozen node meanwhile.
@@ -124,22 +124,24 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   call.asked->send(msgid, with_time(call.request, protocol::retry_age_ms, call.retry_age.value_or(0ms) + elapsed));
 }
 
-bool Dispatcher::admit(std::uint32_t msgid, Call& call) {
+bool Dispatcher::admit(std::uint32_t msgid, Call& call, bool was_held) {
   NodeWindow& window = call.asked->window();
-  if (window.has_space() && (!call.is_budgeted || retries_.take(Loop::now()))) {
+  // A write in doubt has nothing to lose by a late attempt, and goes first.
+  const Duration timeout = call.deadline - call.began;
+  const Instant latest = call.deadline - (call.in_doubt ? timeout / 10 : window.time_needed(timeout));
+  const bool is_late = was_held && Loop::now() >= latest;
+  if (!is_late && window.has_space() && (!call.is_budgeted || retries_.take(Loop::now()))) {
     window.enter();
     return call.in_window = true;
   }
   const Endpoint* node = std::exchange(call.asked, nullptr);
-  // Half of the time is for the attempt. A write in doubt has nothing to lose by a late one, and goes first.
-  const Instant latest = call.deadline - (call.deadline - call.began) / (call.in_doubt ? 10 : 2);
   if (Loop::now() >= latest) {
     const std::string words = node->name() + " is overloaded, and this call has waited in vain for its turn";
     finish_failed(msgid, call, call.last_error.value_or(api::Error{api::ErrorCode::overloaded, {}, words, {}}));
   } else if (!window.has_space()) {
     call.is_held = true;
     call.retry_at = latest;
-    call.in_doubt ? window.waiting.push_front(msgid) : window.waiting.push_back(msgid);
+    call.in_doubt || call.renews_lease ? window.waiting.push_front(msgid) : window.waiting.push_back(msgid);
   }
   return false;
 }
@@ -164,7 +166,7 @@ void Dispatcher::on_answer(Endpoint& endpoint, const Connection::Answer& answer)
   if (call.effect == Effect::by_request_id && endpoint.last_progress() - call.attempt_began >= slow_write)
     next_refresh_ = std::min(next_refresh_, Loop::now() + ring_refresh_pause);
   if (!answer.failed) {
-    endpoint.window().on_success(call.attempt_began);
+    endpoint.window().on_success(call.attempt_began, call.attempt_timeout, endpoint.last_progress());
     retries_.on_success(call.is_budgeted && call.in_window);
     return finish(answer.msgid, answer.content);
   }

@@ -47,7 +47,7 @@ class Dispatcher final : private Endpoint::Listener {
   /// Sends it to a node, or leaves it waiting.
   void attempt(std::uint32_t msgid, Call& call);
   /// Returns whether the call may go to its node now. Otherwise the call waits, or has ended.
-  bool admit(std::uint32_t msgid, Call& call);
+  bool admit(std::uint32_t msgid, Call& call, bool was_held);
   /// Gives the call's place in its node's window to those that wait.
   void leave_window(Call& call);
   /// Does it for each of the calls that are under way as it begins, if it still is in its turn: what one is told may

@@ -33,10 +33,9 @@ class Call:
     def deadline(self) -> float:
         return self.started + self.timeout
 
-    @property
-    def latest_start(self) -> float:
-        """When the call stops waiting for an overloaded node. A write in doubt loses nothing by a late attempt."""
-        return self.deadline - self.timeout / (10 if self.in_doubt else 2)
+    def latest_start(self, node: Node) -> float:
+        """Returns when the call stops waiting for the node. A write in doubt loses nothing by a late attempt."""
+        return self.deadline - (self.timeout / 10 if self.in_doubt else node.window.time_needed(self.timeout))
 
     @property
     def is_budgeted(self) -> bool:

@@ -184,16 +184,17 @@ class Dispatcher:
 
     def _admit(self, msgid: int, call: Call, node: Node, now: float) -> bool:
         """Returns whether the call may go to the node now. Otherwise the call waits, or has ended."""
+        is_late = call.is_held and now >= call.latest_start(node)
         window, call.is_held = node.window, False
-        if window.has_space and (not call.is_budgeted or self._retries.take(now)):
+        if not is_late and window.has_space and (not call.is_budgeted or self._retries.take(now)):
             window.in_flight.add(msgid)
             return True
-        if now >= call.latest_start:
+        if now >= call.latest_start(node):
             words = f"{node} is overloaded, and this call has waited in vain for its turn"
             self._calls.pop(msgid).finish(now, error=call.error or Refused("OVERLOADED", words))
         elif not window.has_space:
-            call.is_held, call.retry_at = True, call.latest_start
-            window.waiting.insert(0 if call.in_doubt else len(window.waiting), msgid)
+            call.is_held, call.retry_at = True, call.latest_start(node)
+            window.waiting.insert(0 if call.in_doubt or call.request.renews_lease else len(window.waiting), msgid)
         return False
 
     def _leave_window(self, msgid: int, node: Node, now: float) -> None:
@@ -203,7 +204,7 @@ class Dispatcher:
         while window.waiting and window.has_space:
             call = self._calls.get(waiting := window.waiting.popleft())
             if call and call.is_held:
-                call.is_held, call.retry_at = False, now
+                call.retry_at = now
                 self._advance(waiting, call, now)
 
     def _choose(self, call: Call, now: float) -> Optional[Node]:
@@ -232,7 +233,7 @@ class Dispatcher:
         if error:
             return self._attempt_failed(response.msgid, call, error, now)
         node.write_latency.end(response.msgid, now)
-        node.window.on_success(call.attempt_started)
+        node.window.on_success(call.attempt_started, call.attempt_timeout, now)
         self._retries.on_success(call.is_budgeted)
         self._leave_window(response.msgid, node, now)
         self._calls.pop(response.msgid).finish(now, response.result)

@@ -102,6 +102,7 @@ class Request(NamedTuple):
     ignores_zone: bool = False  # the clients of all zones ask the same replica
     fallback_params: bytes = b""  # replace `params` after an attempt found too few replicas
     waits: bool = False  # the node may stay silent until the call's deadline; its result is None then
+    renews_lease: bool = False  # it goes before the other calls that wait for a node
     retries_refusals: bool = False  # despite Retry.NEVER, an attempt that had no effect may be repeated
 
     @property
@@ -172,7 +173,8 @@ def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: An
     elif method.target == "replica":
         token = (collection_token_of if is_item else token_of)(bucket, params[0])
     return Request(name, pack([*params, options]), _RETRIES[method.effect], token, method.target, request_id, context,
-                   features, ignores_zone=is_atomic)
+                   features, ignores_zone=is_atomic,
+                   renews_lease=is_atomic and bool(options.get("if_version") and options.get("ttl_ms")))
 
 
 def raw(name: str, params: Tuple[Any, ...] = ()) -> Request:

@@ -6,17 +6,22 @@ from collections import deque
 from typing import Deque, Set
 
 _LIMIT_MIN = 8.0
+_LIMIT_INITIAL = 128.0  # twice what a node takes from one connection
 _TOKENS_MAX = 100.0
 _TOKENS_PER_SECOND = 10.0
 
 
 class NodeWindow:
-    """Limits the attempts in flight at a node that has refused some as overloaded. There is no limit before that."""
+    """Limits the attempts in flight at a node, so that a burst waits in the client with its whole timeout.
+
+    The limit grows while the node answers quickly, and is halved when it refuses attempts as overloaded.
+    """
 
     def __init__(self) -> None:
         self.in_flight: Set[int] = set()  # msgids
         self.waiting: Deque[int] = deque()  # those of calls that may still wait for space
-        self._limit = 1e9
+        self._limit = _LIMIT_INITIAL
+        self._latency = 0.0  # a decaying maximum
         self._lowered = float("-inf")
 
     @property
@@ -25,11 +30,24 @@ class NodeWindow:
 
     def on_overloaded(self, attempt_started: float, now: float) -> None:
         """Halves the limit. The refusals of attempts that were in flight together count once."""
+        self._note_latency(now - attempt_started)
         if attempt_started > self._lowered:
             self._limit, self._lowered = max(_LIMIT_MIN, min(self._limit, len(self.in_flight)) / 2), now
 
-    def on_success(self, attempt_started: float) -> None:
-        self._limit += 1 if attempt_started > self._lowered + 1 else 1 / self._limit
+    def on_success(self, attempt_started: float, attempt_timeout: float, now: float) -> None:
+        self._note_latency(now - attempt_started)
+        is_quick = now - attempt_started < attempt_timeout / 4
+        if not is_quick and self._limit > _LIMIT_INITIAL:
+            self._limit -= 0.5
+        elif 2 * len(self.in_flight) >= self._limit:
+            self._limit += 1 if is_quick and attempt_started > self._lowered + 1 else 1 / self._limit
+
+    def time_needed(self, timeout: float) -> float:
+        """Returns how much of its timeout a call must have left for an attempt."""
+        return min(max(2 * self._latency, timeout / 10), timeout / 2)
+
+    def _note_latency(self, latency: float) -> None:
+        self._latency = max(latency, self._latency * 31 / 32)
 
 
 class RetryBudget:

@@ -15,14 +15,29 @@ std::size_t fill_window(NodeWindow& window) {
 
 TEST_CASE("a window halves once for refusals that were in flight together, and grows again") {
   NodeWindow window;
-  CHECK(fill_window(window) == 1000);
-  for (int call = 0; call < 1000; ++call) {
+  CHECK(fill_window(window) == 128);
+  for (int call = 0; call < 128; ++call) {
     window.on_overloaded(Instant{1s}, Instant{2s});
     window.leave();
   }
-  CHECK(fill_window(window) == 500);
-  for (int call = 0; call < 100; ++call) window.on_success(Instant{4s});
-  CHECK(fill_window(window) == 100);
+  CHECK(fill_window(window) == 64);
+  for (int call = 0; call < 50; ++call) window.on_success(Instant{4s}, 1500ms, Instant{4010ms});
+  CHECK(fill_window(window) == 50);
+}
+
+TEST_CASE("a window grows only while it is in use and answers are quick") {
+  NodeWindow window;
+  for (int call = 0; call < 1000; ++call) window.on_success(Instant{4s}, 1500ms, Instant{4010ms});
+  CHECK(fill_window(window) == 128);
+  for (int call = 0; call < 1000; ++call) window.on_success(Instant{4s}, 1500ms, Instant{4500ms});
+  CHECK(fill_window(window) <= 1);
+}
+
+TEST_CASE("a call waits for a window until twice the usual latency is left") {
+  NodeWindow window;
+  CHECK(window.time_needed(5s) == 500ms);
+  window.on_success(Instant{4s}, 1500ms, Instant{4400ms});
+  CHECK(window.time_needed(5s) == 800ms);
 }
 
 TEST_CASE("the budget bounds failing retries, but not those that succeed") {

@@ -67,6 +67,14 @@ class Overload(unittest.TestCase):
             self.assertFalse([one for one in failed.failed.values() if isinstance(one, starling.InDoubt)])
         self.assertEqual(seen.count(seen[99]), 2)
 
+    def test_burst_waits_in_the_client_for_most_of_its_timeout(self):
+        def script(*_):
+            cluster.now += 0.004
+            return WRITTEN
+
+        cluster = FakeCluster(script)
+        self.assertEqual(len(cluster.run(cluster.ops.mput({f"k{number}": "v" for number in range(900)}, None))), 900)
+
     def test_large_value_gets_time_by_its_size(self):
         cluster, value = FakeCluster(lambda *_: WRITTEN), bytes(1_000_000)
         cluster.features = [*cluster.features, "atomic.get"]
