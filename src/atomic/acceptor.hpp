@@ -8,7 +8,7 @@
 #include "atomic/retired_receipts.hpp"
 #include "atomic/step.hpp"
 #include "atomic/sync.hpp"
-#include "atomic/table.hpp"
+#include "base/id_table.hpp"
 #include "port/subscriptions.hpp"
 
 namespace starling::atomic {
@@ -94,11 +94,11 @@ class Acceptor {
   RetiredReceipts& retired_;
   Sync& sync_;
   Budget budget_;
-  Table<Token, Open> open_;
+  IdTable<Token, Open> open_;
   /// By hash of the key, the highest promise that its row has reached. A collision only costs a retry.
   std::vector<std::uint64_t> closed_;
   std::uint64_t abandoned_{};  ///< the highest open promise that was dropped to bound `open_`
-  Table<wire::RequestId, Work> stored_;
+  IdTable<wire::RequestId, Work> stored_;
   port::Subscriptions subscriptions_;
   std::vector<Work> above_ceiling_;
 };

@@ -41,19 +41,19 @@ bool Learner::take(const ring::Key& key, Job& job, port::EarlierRead earlier, St
   if (!peer) return false;
 
   job.bytes = bytes_of(key, job.operation);
-  auto admitted = step.view.flow != nullptr ? step.view.flow->admit_read(step.view.now, step.out) : Result<>();
-  if (admitted) admitted = read_budget_.take(job.bytes, step.out);
-  if (!admitted) {
+  if (const auto admitted = read_budget_.take(job.bytes, step.out); !admitted) {
     step.reply(job.from, wire::AtomicOutcome{job.request, overload_or_hang(admitted.error(), step.view)});
     return true;
   }
   const wire::RequestId id = step.next_request();
+  const Instant deadline = job.deadline;
   reads_.emplace(id, id, key, std::move(job), earlier, step.view.ring.version(partition), peer);
   keys_.emplace(key.token);
+  const port::Ticket ticket{port::Room::atomic, id.value};
   if (earlier.digest != 0)
-    step.store(id, storage::GetDigest{partition, key});
+    flow::submit_read(ticket, storage::GetDigest{partition, key}, deadline, step.out);
   else
-    step.store(id, storage::Get{partition, key});
+    flow::submit_read(ticket, storage::Get{partition, key}, deadline, step.out);
   return true;
 }
 
@@ -162,7 +162,7 @@ void Learner::poll(Step& step) {
     // The delay follows the load and the link, or a busy cluster would make every read twice.
     const Duration round_trip = view.flow != nullptr ? view.flow->round_trip(read.peer) : Duration();
     const Duration delay = 2 * round_trip + hedge_delay(std::max(usual - round_trip, *read.asked - read.job.arrived));
-    if (view.now < std::min(*read.asked + delay, read.job.deadline)) return;
+    if (view.now < std::min(*read.asked + delay + flow::hedge_backoff(view), read.job.deadline)) return;
     record_latency(view.now - *read.asked);
     proposer_.ask_last(read.peer);
     give_to_proposer(read, step);

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "atomic/proposer.hpp"
-#include "atomic/table.hpp"
+#include "base/id_table.hpp"
 
 namespace starling::atomic {
 
@@ -77,9 +77,9 @@ class Learner {
   const Promises no_promises_;
   Budget read_budget_;
   Budget question_budget_;
-  Table<wire::RequestId, Read> reads_;
-  Table<Token, std::monostate> keys_;  ///< of the reads
-  Table<wire::RequestId, Question> questions_;
+  IdTable<wire::RequestId, Read> reads_;
+  IdTable<Token, std::monostate> keys_;  ///< of the reads
+  IdTable<wire::RequestId, Question> questions_;
   Duration latency_{};  ///< of confirmations, smoothed
 };
 

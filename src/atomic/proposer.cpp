@@ -98,10 +98,6 @@ void Proposer::begin(Instance& instance, Step& step) {
   }
   const bool reads = !instance.needs_ballot && std::ranges::none_of(batch, needs_both_phases);
   if (!reads && std::ranges::any_of(batch, is_write, &Job::operation) && waits_at_gate(instance, 0, step)) return;
-  if (auto admitted = reads ? admit_read(instance, step) : Result<>(); !admitted) {
-    shed(instance, admitted.error(), step);
-    return finish(instance, step);
-  }
   if (!instance.is_new()) instance.round = {};
   // The paper gives each proposer its own numbers. Here a rival may pick the same round, but an acceptor promises a
   // round once, so at most one of the two wins a majority and proposes.

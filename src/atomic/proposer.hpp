@@ -9,7 +9,7 @@
 #include "atomic/batch.hpp"
 #include "atomic/clock_guard.hpp"
 #include "atomic/offload.hpp"
-#include "atomic/table.hpp"
+#include "base/id_table.hpp"
 #include "base/random.hpp"
 #include "flow/control.hpp"
 
@@ -140,8 +140,6 @@ class Proposer {
   BatchContext context_of(const Instance& instance, const Step& step) {
     return {instance.key, instance.round.promises, step.view, scripts_, clock_.set_back_ms()};
   }
-  /// Fails if the disk or the links have too long a backlog for a round that begins with a read.
-  static Result<> admit_read(const Instance& instance, Step& step);
   static Duration longest_round_trip(const Instance& instance, const Step& step);
   /// Returns whether a round that `awaits_all` may go on with a majority.
   static bool has_waited_for_all(const Instance& instance, const Step& step);
@@ -149,6 +147,7 @@ class Proposer {
   void shed_late(Instance& instance, Step& step);
   /// Admits a batch that writes, or returns true and has it wait (flow/control.hpp).
   bool waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step);
+  flow::Waiter::Then wait_for_turn(Instance& instance, std::uint64_t value_bytes, Step& step);
   /// Returns whether all missing votes are those of congested replicas, where another round would queue behind this.
   static bool waits_for_backlog(const Round& round, const Step& step);
   bool may_reuse(const Instance& instance, const Register& state, const Step& step) const;
@@ -157,8 +156,6 @@ class Proposer {
   /// Returns the receipts that the proposal's accepts carry, and drops those from it that the acceptors have.
   std::vector<wire::AtomicReceipt> hand_over(const Instance& instance, Register& state, const Step& step);
   void send_accepts(Instance& instance, Bytes object, Step& step);
-  /// Refuses the batch with overload_or_hang().
-  void shed(Instance& instance, const Error& overload, Step& step);
   /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
   void reject(Batch& jobs, const Error& error, Step& step, const Selection& selected);
   void answer(Job& job, Step& step);
@@ -175,8 +172,8 @@ class Proposer {
   Budget budget_;
   CompressionTotals written_;
   Offloads offloads_;
-  Table<Token, Instance> instances_;
-  Table<wire::RequestId, Instance*> by_request_;
+  IdTable<Token, Instance> instances_;
+  IdTable<wire::RequestId, Instance*> by_request_;
   NodeId slow_peer_;                                     ///< the last one whose answer to a read or prepare was late
   std::uint64_t reusable_from_{ceiling_.durable() + 1};  ///< ballots of lower rounds are not used again
   std::size_t sweeps_{};

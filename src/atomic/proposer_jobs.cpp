@@ -63,15 +63,6 @@ void Proposer::submit(const ring::Key& key, Job&& job, Step& step) {
   if (running == nullptr) begin(instance, step);
 }
 
-Result<> Proposer::admit_read(const Instance& instance, Step& step) {
-  flow::Control* flow = step.view.flow;
-  if (flow == nullptr) return {};
-  auto admitted = flow->admit_read(step.view.now, step.out);
-  if (!admitted || std::ranges::any_of(instance.batch, is_write, &Job::operation)) return admitted;
-  const auto replicas = step.view.ring.preference_list(step.partition_of(instance.key));
-  return flow->admit_read(replicas, replicas.size() / 2 + 1, step.view, step.out);
-}
-
 bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step& step) {
   flow::Control* flow = step.view.flow;
   if (flow == nullptr || instance.admitted || instance.batch.empty()) return false;
@@ -79,31 +70,28 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
   for (const Job& job : instance.batch) work += job.bytes;
   const Tally tally(step.view.ring, step.partition_of(instance.key), step.self, Tally::Quorum::majority);
   const auto suffice = [&](std::uint32_t votes) { return tally.suffice(votes); };
-  flow::Gate* gate = flow->closed_gate(tally.voters(), suffice, step.view);
-  if (gate == nullptr) {
-    instance.admitted = true;
-    instance.admitted_at = step.view.now;
-    instance.reservations = {flow->reserve(tally.voters(), work), flow->reserve_disk(tally.voters(), work)};
-    return false;
-  }
-  enter(instance, Phase::waiting, step);
-  const auto then = [this, request = instance.request, value_bytes](const Result<>& turn, const port::View& view,
-                                                                    port::Outbox& out) {
-    run_later(view, out, [&](Step& later) {
-      Instance* waiting = find(request);
-      if (waiting == nullptr) return;
-      if (!turn) shed(*waiting, turn.error(), later);
-      if (!waits_at_gate(*waiting, value_bytes, later)) begin(*waiting, later);
-    });
-  };
   const Job& first = instance.batch.front();
-  flow->hold(*gate, {work, then}, first.arrived, first.deadline, step.view.now);
-  return true;
+  const flow::Control::Write write{work, first.arrived, first.deadline, first.operation.renews_lease()};
+  const auto callback = [&] { return wait_for_turn(instance, value_bytes, step); };
+  if (!flow->admit_write(write, tally.voters(), suffice, callback, step.view)) return true;
+  instance.admitted = true;
+  instance.admitted_at = step.view.now;
+  instance.reservations = {flow->reserve(tally.voters(), work), flow->reserve_disk(tally.voters(), work)};
+  return false;
 }
 
-void Proposer::shed(Instance& instance, const Error& overload, Step& step) {
-  ensure(step.view.flow != nullptr, "only flow control sheds a batch");
-  reject(instance.batch, overload_or_hang(overload, step.view), step, [](const Job&) { return true; });
+flow::Waiter::Then Proposer::wait_for_turn(Instance& instance, std::uint64_t value_bytes, Step& step) {
+  enter(instance, Phase::waiting, step);
+  return
+      [this, request = instance.request, value_bytes](const Result<>& turn, const port::View& view, port::Outbox& out) {
+        run_later(view, out, [&](Step& later) {
+          Instance* waiting = find(request);
+          if (waiting == nullptr) return;
+          if (!turn)
+            reject(waiting->batch, overload_or_hang(turn.error(), view), later, [](const Job&) { return true; });
+          if (!waits_at_gate(*waiting, value_bytes, later)) begin(*waiting, later);
+        });
+      };
 }
 
 Duration Proposer::longest_round_trip(const Instance& instance, const Step& step) {
@@ -241,7 +229,8 @@ void Proposer::poll(Step& step) {
     } else if (instance.phase == Phase::prepare && instance.round.awaits_all && has_waited_for_all(instance, step)) {
       instance.round.awaits_all = false;
       advance(instance, step);
-    } else if (instance.phase == Phase::prepare && now >= instance.since + hedge_delay(instance.round.own_read)) {
+    } else if (instance.phase == Phase::prepare &&
+               now >= instance.since + hedge_delay(instance.round.own_read) + flow::hedge_backoff(step.view)) {
       // The others' disks are probably as busy as this node's, so an earlier hedge would add half to their load.
       for (const NodeId node : tally.voters())
         if (node != step.self && tally.awaits(node) && !tally.awaits(slow_peer_)) slow_peer_ = node;

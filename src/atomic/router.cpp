@@ -128,13 +128,6 @@ void Router::forward(Route& route, Step& step) {
   route.proposer = choose_proposer(route.request, route.tried, step);
   if (route.proposer == route.slow_proposer) route.slow_proposer = {};
   if (route.peeks) route.peeks = std::exchange(route.proposer, step.self) != step.self;
-  const bool may_be_held = step.view.flow != nullptr && !route.was_held && is_write(route.request.operation);
-  if (flow::Gate* gate = may_be_held ? step.view.flow->replica(route.proposer) : nullptr;
-      gate != nullptr && !gate->admits_request(step.view.now))
-    return hold(route, *gate, step);
-  if (step.view.flow != nullptr && !is_write(route.request.operation) && route.tried.empty())
-    if (auto admitted = step.view.flow->admit_read({&route.proposer, 1}, 1, step.view, step.out); !admitted)
-      return refuse(route, std::move(admitted.error()), step);
   if (route.proposer) return send_attempt(route, step);
 
   const Duration left = route.deadline - step.view.now;
@@ -155,10 +148,9 @@ void Router::send_attempt(const Route& route, Step& step) {
   const auto attempt = [&] {
     Operation operation = request.operation;
     // A write that may have another attempt carries its age, so that the proposer checks how far its receipts reach.
-    const bool client_may_have_retried = route.was_held && waited >= 1s && !route.has_own_session;
     if (operation.retry_age_ms)
       *operation.retry_age_ms += (transit_allowance + waited) / 1ms;
-    else if (route.may_be_applied() || client_may_have_retried)
+    else if (route.may_be_applied())
       operation.retry_age_ms = waited / 1ms;
     return operation;
   };
@@ -187,23 +179,6 @@ void Router::on_message(NodeId from, wire::AtomicForward&& forward, Step& step) 
 
 void Router::run_here(const ring::Key& key, Job&& job, port::EarlierRead earlier, Step& step) {
   if (!learner_.take(key, job, earlier, step)) proposer_.submit(key, std::move(job), step);
-}
-
-void Router::hold(Route& route, flow::Gate& gate, Step& step) {
-  ensure(!route.was_held, "a router holds a write once at most");
-  const auto then = [this, request = route.id](const Result<>& turn, const port::View& view, port::Outbox& out) {
-    run_later(view, out, [&](Step& later) {
-      Route* held = routes_.find(request);
-      if (held == nullptr) return;
-      held->is_held = false;
-      if (!turn) return on_failure(*held, turn.error(), later);
-      forward(*held, later);
-    });
-  };
-  step.view.flow->hold(gate, {flow::write_overhead + size_of(route.request), then},
-                       route.deadline - *route.request.timeout, route.deadline, step.view.now);
-  route.proposer = {};
-  route.is_held = route.was_held = true;
 }
 
 void Router::on_message(NodeId from, wire::AtomicOutcome&& outcome, Step& step) {
@@ -269,7 +244,7 @@ bool Router::should_move(const Route& route, Step& step) {
   if (is_write(route.request.operation)) return false;  // that would risk a duel, and an answer in doubt
   const Duration round_trip =
       view.flow != nullptr ? std::max(view.flow->round_trip(route.proposer), view.flow->round_trip(next)) : Duration();
-  const Duration timeout = failover_delay + 2 * round_trip;
+  const Duration timeout = failover_delay + 2 * round_trip + flow::hedge_backoff(view);
   return view.now >= route.since + timeout && flow::is_overdue(view, route.proposer, route.since, timeout, step.out);
 }
 
@@ -282,7 +257,7 @@ void Router::poll(Step& step) {
       route.slow_proposer = route.proposer;
       return abandon(route, step);
     }
-    if (now < (route.proposer || route.is_held ? route.deadline : route.since + retry_pause)) return;
+    if (now < (route.proposer ? route.deadline : route.since + retry_pause)) return;
     route.in_doubt |= route.proposer && is_write(route.request.operation);
     if (now < route.deadline)
       forward(route, step);

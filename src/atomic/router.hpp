@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "atomic/learner.hpp"
-#include "atomic/table.hpp"
+#include "base/id_table.hpp"
 #include "base/random.hpp"
 #include "flow/control.hpp"
 
@@ -50,8 +50,6 @@ class Router {
     bool in_doubt{};             ///< an attempt has ended so
     std::uint32_t unanswered{};  ///< abandoned attempts of a write, which may still be running
     bool is_last_attempt{};      ///< the one at `proposer`
-    bool is_held{};              ///< at the gate of its proposer
-    bool was_held{};
 
     bool may_be_applied() const { return in_doubt || unanswered > 0; }
     /// Returns the slow proposer, whose attempt stops counting as abandoned.
@@ -68,8 +66,6 @@ class Router {
   void assign_session(wire::AtomicOperation& operation);
   void send_attempt(const Route& route, Step& step);
   void run_here(const ring::Key& key, Job&& job, port::EarlierRead earlier, Step& step);
-  /// Has a write wait until its proposer's link and disk have space (flow/control.hpp).
-  void hold(Route& route, flow::Gate& gate, Step& step);
   static bool should_move(const Route& route, Step& step);
 
   // Each of these may end the route.
@@ -87,7 +83,7 @@ class Router {
   Budget budget_;
   std::vector<Session> idle_sessions_;
   std::vector<std::pair<ring::Key, port::ClientReply>> reads_;
-  Table<wire::RequestId, Route> routes_;
+  IdTable<wire::RequestId, Route> routes_;
 };
 
 }  // namespace starling::atomic

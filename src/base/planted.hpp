@@ -205,6 +205,10 @@ enum class Bug : std::uint8_t {
   // flow control
   disk_not_limited,
   link_not_limited,
+  requests_not_limited,
+  tenants_share_queue,
+  later_step_waits,
+  renewal_waits,
   loop_not_limited,
   reads_not_limited,
   late_request_kept,

@@ -26,10 +26,10 @@ Duration time_for_replica(Duration ttl) {
   return ttl - std::min(ttl / 10, way_back_max);
 }
 
-/// Returns the replica's gate if it is closed. This node's own writes do not count, since they may wait for its disk.
-flow::Gate* closed_gate(NodeId replica, const Step& step) {
-  flow::Gate* gate = step.view.flow != nullptr ? step.view.flow->replica(replica) : nullptr;
-  return gate != nullptr && !gate->admits_replication(step.view.now) ? gate : nullptr;
+/// This node's own writes do not count, since they may wait for its disk.
+bool has_full_window(NodeId replica, const Step& step) {
+  const flow::Gate* gate = step.view.flow != nullptr ? step.view.flow->replica(replica) : nullptr;
+  return gate != nullptr && !gate->admits_replication(step.view.now);
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ Progress ForwardedWrite::begin(Step& step) {
     const auto pending = step.view.ring.newcomer(write_.partition);
     replicas_->put_last([&](NodeId node) { return node == pending || step.view.is_behind(node); });
   }
-  replicas_->put_last([&](NodeId node) { return closed_gate(node, step) != nullptr; });
+  replicas_->put_last([&](NodeId node) { return has_full_window(node, step); });
   replicas_->put_last([&](NodeId node) { return step.view.has_slow_disk(node); });
   if (!planted(Bug::suspect_asked_first))
     replicas_->put_last([&](NodeId node) { return step.view.peers.suspected(node); });
@@ -66,7 +66,6 @@ Progress ForwardedWrite::begin(Step& step) {
       step.view.ring.policy().allows(ring::Feature::forwarded_retries))
     write_.client_request = single_write | hash_words(step.self.value, step.number, write_.hlc) >> 12;
   next_ = 0;
-  waited_ = false;
   rings_differ_ = false;
   if (const auto progress = forward(step)) return *progress;
   refuse(client_, {ErrorCode::not_ready, "this node has just started, and no other replica can be reached yet"},
@@ -87,11 +86,6 @@ std::optional<Progress> ForwardedWrite::forward(Step& step) {
   // A full disk here would only refuse, while the others will soon go by the same ring.
   if (replicas[next_] == step.self && step.config.disk_full && rings_differ_) return std::nullopt;
   if (replicas[next_] == step.self) return Progress::next_stage;
-  if (flow::Gate* gate = closed_gate(replicas[next_], step)) {
-    waited_ = true;
-    step.wait_at(*gate, flow::write_overhead + write_.value.size() + write_.base.size());
-    return Progress::waiting;
-  }
   target_ = replicas[next_++];
   if (may_retry(step)) step.wake_after(hang_check_period);
   step.out.notice(port::NoticeKind::request_forwarded);
@@ -143,7 +137,7 @@ Progress ForwardedWrite::settle_refusal(Error error, Step& step) {
 }
 
 bool ForwardedWrite::is_ours(const Step& step) const {
-  return !waited_ && step.config.may_issue && step.view.ring.owns(step.self, write_.partition);
+  return step.config.may_issue && step.view.ring.owns(step.self, write_.partition);
 }
 
 bool ForwardedWrite::may_retry(const Step& step) const {
@@ -154,7 +148,7 @@ bool ForwardedWrite::may_retry(const Step& step) const {
 
 Progress ForwardedWrite::on_late(Step& step) {
   // Nobody has it, and by now we or the others may have learned of the newer ring.
-  if (!target_) return waited_ ? Progress::waiting : Progress::next_stage;
+  if (!target_) return Progress::next_stage;
   if (!may_retry(step)) return Progress::waiting;
   flow::Control& flow = *step.view.flow;
   const auto could_take_it = [&](NodeId node) {
@@ -165,12 +159,6 @@ Progress ForwardedWrite::on_late(Step& step) {
   flow.probe(target_, step.view.now, step.out);
   step.wake_after(hang_check_period);
   return Progress::waiting;
-}
-
-Progress ForwardedWrite::on_turn(const Result<>& turn, Step& step) {
-  if (turn) return Progress::next_stage;
-  refuse(client_, turn.error(), step.out);
-  return Progress::finished;
 }
 
 Progress ForwardedWrite::on_peer_lost(NodeId peer, Step& step) {

@@ -24,7 +24,6 @@ class ForwardedWrite {
   Progress on_message(NodeId from, wire::ForwardReply reply, Step& step);
   Progress on_peer_lost(NodeId peer, Step& step);
   Progress on_late(Step& step);
-  Progress on_turn(const Result<>& turn, Step& step);
   void on_deadline(Step& step);
 
   /// After Progress::next_stage: whether the write is to be retried, or else to be coordinated by this node.
@@ -44,7 +43,6 @@ class ForwardedWrite {
   std::optional<ReplicaSet> replicas_;
   std::uint32_t next_{};  ///< the place from which on no replica was tried yet
   NodeId target_;         ///< zero: no replica has it
-  bool waited_{};          ///< at a gate, so this node is not the last choice yet
   bool met_overload_{};
   bool rings_differ_{};   ///< a replica refused because it goes by another ring
 };

@@ -49,10 +49,10 @@ void InFlight::on_storage(std::uint64_t number, Result<storage::Answer>&& answer
   });
 }
 
-void Step::wait_at(flow::Gate& gate, std::uint64_t work) const { requests.wait_at(gate, work, *this); }
+flow::Waiter::Then Step::turn_callback() const { return requests.turn_callback(number); }
 
-void InFlight::wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting) {
-  const auto then = [this, number = waiting.number](const Result<>& turn, const View& view, port::Outbox& out) {
+flow::Waiter::Then InFlight::turn_callback(std::uint64_t number) {
+  return [this, number](const Result<>& turn, const View& view, port::Outbox& out) {
     react(number, view, out, [&](auto& request, Step& step) {
       if constexpr (requires { request.on_turn(turn, step); })
         return request.on_turn(turn, step);
@@ -60,7 +60,6 @@ void InFlight::wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting
         return Progress::waiting;
     });
   };
-  waiting.view.flow->hold(gate, {work, then}, works_.find(waiting.number)->began, waiting.deadline, waiting.view.now);
 }
 
 void InFlight::on_peer_lost(NodeId peer, const View& view, port::Outbox& out) {

@@ -84,8 +84,8 @@ class InFlight {
   void on_peer_lost(NodeId peer, const View& view, port::Outbox& out);
   void on_ring(const View& view, port::Outbox& out);
 
-  /// Serves Step::wait_at().
-  void wait_at(flow::Gate& gate, std::uint64_t work, const Step& waiting);
+  /// Serves Step::turn_callback().
+  flow::Waiter::Then turn_callback(std::uint64_t number);
   /// A request can have *parts*, which run as requests of their own. These two take effect after the present reaction:
   /// one starts a part, and one calls on_part_done() of the request with that number.
   void start_part(Request&& part, Instant deadline) { new_parts_.emplace_back(std::move(part), deadline); }
@@ -131,6 +131,7 @@ class InFlight {
     if (work == nullptr) return;
     Step step = step_at(work->deadline, view, out, number);
     step.wake = work->wake;
+    step.began = work->began;
     const std::size_t before = out.effects().size();
     Progress progress = Progress::finished;
     if (view.now >= work->deadline)

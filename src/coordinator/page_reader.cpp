@@ -66,7 +66,7 @@ Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step, 
   if (method == Method::confirm) round_->confirmers = *needed - 1;
   if (method == Method::broadcast)
     while (const auto place = round_->asking.next(step)) ask(*place, step);
-  step.wake_after(step.config.hedge_ceiling);
+  step.wake_after(step.config.hedge_ceiling + flow::hedge_backoff(step.view));
   return ask_more(step);
 }
 
@@ -85,7 +85,7 @@ Progress PageReader::ask_more(Step& step) {
 Progress PageReader::ask_to_confirm(Step& step) {
   for (; round_->confirmers > 0; --round_->confirmers)
     if (const auto place = round_->asking.next(step)) ask(*place, step);
-  step.wake_after(step.config.hedge_ceiling);
+  step.wake_after(step.config.hedge_ceiling + flow::hedge_backoff(step.view));
   return ask_more(step);
 }
 
@@ -110,7 +110,7 @@ void PageReader::ask(std::uint32_t place, Step& step) {
   const NodeId node = round_->asking.replicas()[place];
   storage::Scan scan = round_->scan;
   if (!round_->pages.empty() && !scan.summary) make_confirming(scan, round_->pages.front());
-  if (node == step.self) return step.out.store(step.ticket(), std::move(scan));
+  if (node == step.self) return flow::submit_read(step.ticket(), std::move(scan), step.deadline, step.out);
   if (round_->pages.empty() && OwnZone(step.view.ring, step.self).is_remote(node))
     step.out.notice(port::NoticeKind::read_left_zone);
   step.replica_latencies.on_asked(node, step.request(), step.view.now);
@@ -192,7 +192,8 @@ Progress PageReader::on_late(Step& step) {
   if (asking.won()) return Progress::waiting;
   if (asking.should_restart()) return Progress::next_stage;
   if (const auto place = asking.next(step)) ask(*place, step);
-  if (asking.anybody_left() || asking.rings_differ()) step.wake_after(step.config.hedge_ceiling);
+  if (asking.anybody_left() || asking.rings_differ())
+    step.wake_after(step.config.hedge_ceiling + flow::hedge_backoff(step.view));
   return Progress::waiting;
 }
 

@@ -114,9 +114,9 @@ bool PutRequest::waits_at_gate(Step& step) {
   if (flow == nullptr) return false;
   const std::uint64_t work = flow::write_overhead + write_.value.size() + write_.base.size();
   const auto suffice = [this](std::uint32_t places) { return set_->acks.suffice(places); };
-  if (flow::Gate* gate = flow->closed_gate(set_->replicas.nodes(), suffice, step.view)) {
+  const auto callback = [&] { return step.turn_callback(); };
+  if (!flow->admit_write({work, step.began, step.deadline}, set_->replicas.nodes(), suffice, callback, step.view)) {
     set_.reset();
-    step.wait_at(*gate, work);
     return true;
   }
   reservation_ = flow->reserve(set_->replicas.nodes(), work);

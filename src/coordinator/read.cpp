@@ -17,10 +17,7 @@ namespace starling::coordinator {
 namespace {
 
 Duration hedge_backoff(const ReplicaSet& replicas, const View& view) {
-  if (view.flow == nullptr) return {};
-  // While requests wait for the CPU, answers are late for that reason, and a hedge would double the cost of a read.
-  const Duration for_cpu = view.flow->loop().empty() ? 0ms : 100ms;
-  return for_cpu + (view.flow->has_slow_link(view.now) ? view.flow->hedge_backoff(replicas.nodes(), view.now) : 0ms);
+  return view.flow != nullptr ? view.flow->hedge_backoff(replicas.nodes(), view.now) : Duration();
 }
 
 }  // namespace
@@ -36,10 +33,10 @@ Read::Outcome Read::begin(Step& step) {
   const auto needed = resolve(r_, step.config.read, replicas.size());
   if (!needed) return std::unexpected(needed.error());
   outdated_ = false;
-  if (flow::Control* flow = step.view.flow; flow != nullptr && flow->has_slow_link(step.view.now)) {
-    if (auto admitted = flow->admit_read(replicas.nodes(), *needed, step.view, step.out); !admitted)
-      return std::unexpected(std::move(admitted.error()));
-    replicas.put_last([&](NodeId node) { return flow->is_saturated(node, step.view.now); });
+  if (const flow::Control* flow = step.view.flow) {
+    if (flow->has_read_backlog(step.view.now)) replicas.put_last([&](NodeId node) { return node == step.self; });
+    if (flow->has_slow_link(step.view.now))
+      replicas.put_last([&](NodeId node) { return flow->is_saturated(node, step.view.now); });
   }
   attempt_.emplace(replicas, *needed);
   attempt_->partition = partition;
@@ -105,7 +102,7 @@ Read::Outcome Read::on_late(Step& step) {
   attempt_->somebody_late = true;
   if (const auto place = planted(Bug::silence_awaited) ? std::nullopt : attempt_->full.next(step)) {
     step.out.notice(port::NoticeKind::read_hedged);
-    ask(*place, hedges_in_full(), step);
+    ask(*place, hedges_in_full(step), step);
   }
   wake_when_late(step);
   return std::nullopt;
@@ -131,7 +128,8 @@ void Read::ask(std::uint32_t place, bool full, Step& step) {
   }
   const NodeId node = attempt_->full.replicas()[place];
   if (node == step.self) {
-    step.out.store(step.ticket(), storage::Get{attempt_->partition, key_, write_id_, omits_values_});
+    flow::submit_read(step.ticket(), storage::Get{attempt_->partition, key_, write_id_, omits_values_}, step.deadline,
+                      step.out);
     return;
   }
   if (key_.kind != ring::KeyKind::chunk) step.replica_latencies.on_asked(node, step.request(), step.view.now);
@@ -242,11 +240,11 @@ Read::Outcome Read::compare_in_full(Step& step) {
 }
 
 /// Returns false if a large object is here and only lacks confirmation. A small one is worth fetching again, because
-/// that saves a round trip if the replicas differ, but not from another zone.
-bool Read::hedges_in_full() const {
+/// that saves a round trip if the replicas differ, but not from another zone or during an overload.
+bool Read::hedges_in_full(const Step& step) const {
   constexpr std::size_t small_bytes_max = 16 * 1024;
   if (attempt_->answers.empty() || !attempt_->agree || is_retry_) return true;
-  if (attempt_->has_outline) return false;
+  if (attempt_->has_outline || hedge_backoff(attempt_->full.replicas(), step.view) != Duration()) return false;
   std::size_t bytes = 0;
   for (const causal::Sibling& sibling : attempt_->answers.front().object.siblings) bytes += sibling.value.size();
   return bytes <= small_bytes_max && !attempt_->asked_remote;

@@ -71,7 +71,7 @@ class Read {
   bool complete_outlines();
   Outcome everything_heard(Step& step);
   Outcome compare_in_full(Step& step);
-  bool hedges_in_full() const;
+  bool hedges_in_full(const Step& step) const;
   Duration hedge_delay(const Step& step) const;
   void wake_when_late(Step& step) const;
 

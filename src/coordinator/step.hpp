@@ -45,14 +45,15 @@ struct Step {
   std::uint64_t number{};  ///< of the request: in its tickets and its messages
   Instant deadline;
   Instant wake;  ///< when on_late() is wanted; at the deadline on_deadline() comes by itself
+  Instant began{};
 
   const Secret& signing_secret() const { return coordinator::signing_secret(founders_secret, view.ring.policy()); }
   Duration ttl() const { return deadline - view.now; }
   wire::RequestId request() const { return {number}; }
   port::Ticket ticket() const { return {port::Room::coordinator, number}; }
   void wake_after(Duration delay) { wake = std::min(deadline, view.now + delay); }
-  /// Has the request wait at a gate, until its on_turn() is called.
-  void wait_at(flow::Gate& gate, std::uint64_t work) const;
+  /// Returns what calls the request's on_turn() after a wait at a gate.
+  flow::Waiter::Then turn_callback() const;
   bool reachable(NodeId node) const { return node == self || view.peers.reachable(node); }
 };
 

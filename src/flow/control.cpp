@@ -9,13 +9,13 @@ namespace starling::flow {
 namespace {
 
 constexpr std::uint64_t KiB = 1024;
-constexpr Window::Limits loop_limits{.min = 8, .initial = 256, .max = 16'384, .delay = 25ms, .base_max = 25ms};
 constexpr Window::Limits disk_limits{.min = 32 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 50ms};
 
-/// How soon late work is refused. The timer runs only while something waits.
+/// How soon late work is refused. The timer runs only under load.
 constexpr Duration shed_period = 20ms;
-/// The other timers are the marks of the event loop.
-constexpr port::Ticket shed_timer{port::Room::flow, 0};
+constexpr Duration lateness_tolerated = 25ms;
+/// The time of a read that states no deadline.
+constexpr Duration read_timeout = 2s;
 constexpr Duration probe_period = 50ms;
 constexpr Duration slow_link_period = 10s;
 constexpr Duration overload_shown_for = 10s;
@@ -26,16 +26,16 @@ struct Cause {
   const char* message;
 };
 
-Cause cause_of(Resource resource) {
+Cause cause_of(const Control::Overload& overload) {
   using enum port::NoticeKind;
-  switch (resource) {
+  switch (overload.resource) {
     case Resource::cpu: return {shed_for_cpu, "the CPU of the coordinating node"};
     case Resource::disk: return {shed_for_disk, "the disk of the coordinating node"};
     case Resource::link: return {shed_for_link, "the link to a replica"};
     case Resource::key: return {shed_for_key, "one atomic key"};
     case Resource::replica: break;
   }
-  return {shed_for_replica, "the disk of another replica"};
+  return {shed_for_replica, overload.peer ? "the disk of another replica" : "one of the replicas"};
 }
 
 bool serves_requests(port::Ticket ticket) {
@@ -45,20 +45,9 @@ bool serves_requests(port::Ticket ticket) {
 
 }  // namespace
 
-Control::Control(NodeId self) : self_(self), loop_(Resource::cpu, loop_limits), disk_(Resource::disk, disk_limits) {}
+Control::Control(NodeId self) : self_(self), disk_(Resource::disk, disk_limits) {}
 
 // --- Measuring ---
-
-void Control::on_request(Instant now, port::Outbox& out) {
-  loop_.window.on_sent(1);
-  mark_loop(now, out);
-}
-
-void Control::mark_loop(Instant now, port::Outbox& out) {
-  if (!loop_.window.wants_mark()) return;
-  loop_.window.mark(++last_mark_, now);
-  out.arm({port::Room::flow, last_mark_}, now);  // it elapses when the loop has done all that is ready now
-}
 
 void Control::account(std::size_t first, const port::Peers& peers, Instant now, port::Outbox& out) {
   auto& effects = out.effects();
@@ -73,16 +62,18 @@ void Control::account(std::size_t first, const port::Peers& peers, Instant now, 
 
 bool Control::account(const port::Store& store, Instant now, port::Outbox& out) {
   const bool is_scan = std::holds_alternative<storage::Scan>(store.command);
-  if (is_scan || std::holds_alternative<storage::Get>(store.command)) {
+  if (is_scan || std::holds_alternative<storage::Get>(store.command) ||
+      std::holds_alternative<storage::GetDigest>(store.command)) {
     ReadBacklog& backlog = is_scan ? scans_ : gets_;
     const port::Ticket ticket = store.ticket;  // a refusal's notice moves the effects
-    // A prepare's round has passed admit_read() at its proposer.
-    const bool is_refused = backlog.is_too_long(now, ticket.room == port::Room::atomic ? 2 : 1) &&
-                            serves_requests(ticket) && !planted(Bug::reads_not_limited);
-    if (is_refused)
-      refused_reads_.push_back({ticket, std::unexpected(refuse_read(backlog, now, out))});
-    else
+    const Duration left = store.deadline == Instant() ? read_timeout : store.deadline - now;
+    const bool is_refused = backlog.exceeds(left * 3 / 4, now) && serves_requests(ticket);
+    if (is_refused) {
+      const Duration retry_after = std::min<Duration>(backlog.delay(now) / 2, 1s);
+      refused_reads_.push_back({ticket, std::unexpected(refuse(1, {Resource::disk, {}, now}, retry_after, out))});
+    } else if (!planted(Bug::reads_not_limited)) {
       backlog.on_submitted(ticket, now, last_store_);
+    }
     return is_refused;
   }
   const std::uint64_t work = work_of(store.command);
@@ -109,7 +100,8 @@ void Control::on_stored(const port::StorageAnswered& stored, Instant now) {
     if (answer.error().code == ErrorCode::overloaded) return;
     gets_.on_answered(ticket, now);
     scans_.on_answered(ticket, now);
-  } else if (std::holds_alternative<storage::GetAnswer>(*answer)) {
+  } else if (std::holds_alternative<storage::GetAnswer>(*answer) ||
+             std::holds_alternative<storage::DigestAnswer>(*answer)) {
     return gets_.on_answered(ticket, now);
   } else if (std::holds_alternative<storage::ScanAnswer>(*answer)) {
     return scans_.on_answered(ticket, now);
@@ -144,8 +136,7 @@ bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant
     add_load(to, peer, work, now, out);
     return false;
   }
-  const Instant deadline = send.deadline;
-  Waiter waiter{work, nullptr, to};
+  Waiter waiter{work, nullptr, to, now, send.deadline};
   waiter.then = [this, &peer, to, work, message = std::move(send.message)](
                     const Result<>& turn, const port::View& later, port::Outbox& effects) mutable {
     if (!turn) return refuse_in_place_of(to, message, turn.error(), effects);
@@ -154,7 +145,7 @@ bool Control::account(port::SendMessage& send, const port::Peers& peers, Instant
     add_load(to, peer, work, later.now, effects);
   };
   if (is_reply)
-    peer.link.hold_request(std::move(waiter), now, deadline, now);
+    peer.link.hold_request(std::move(waiter));
   else
     peer.link.hold_background(std::move(waiter));
   peers_changed_ = true;
@@ -206,7 +197,6 @@ void Control::on_peer_lost(NodeId node) {
 }
 
 void Control::poll(const port::View& view, port::Outbox& out) {
-  loop_.window.poll(view.now);
   disk_.window.poll(view.now);
   for (auto& [node, peer] : peers_) {
     const bool measured = view.peers.supports(node, ring::Feature::flow_marks);
@@ -221,27 +211,42 @@ void Control::poll(const port::View& view, port::Outbox& out) {
   peers_changed_ = true;
 }
 
+void Control::set_load(Window::Load load, Duration hedge_delay) {
+  has_waiting_requests_ = load != Window::Load::light;
+  hedge_delay_ = hedge_delay;
+  for (auto& [node, peer] : peers_) {
+    peer.link.has_demand = has_waiting_requests_;
+    peer.link.window.set_load(load);
+  }
+}
+
 // --- Releasing and refusing ---
 
-void Control::hold(Gate& gate, Waiter waiter, Instant arrived, Instant deadline, Instant now) {
-  gate.hold_request(std::move(waiter), arrived, deadline, now);
-  peers_changed_ = true;
+/// A gate knows no users, since writes also come from other nodes. But only the requests of a heavy user wait at the
+/// Entry, and lose time there. So a few small writes a second pass a closed gate, if they have most of their time left.
+bool Control::may_overtake(const Write& write, const Gate& gate, Instant now) {
+  constexpr std::uint64_t work_max = 1024;
+  constexpr Duration time_left_min = 1s, interval = 10ms, burst = 10 * interval;
+  const bool is_light = write.renews_lease || (has_waiting_requests_ && write.deadline - now >= time_left_min);
+  Instant& paid_until = overtaking_paid_until_[write.renews_lease ? 1 : 0];
+  if (!is_light || write.work > work_max || gate.window.is_stalled(now) || paid_until > now + burst) return false;
+  paid_until = std::max(paid_until, now) + interval;
+  return true;
 }
 
 bool Control::advance(const port::View& view, port::Outbox& out) {
   bool any = false;
-  bool waits = false;
   for (bool again = true; std::exchange(again, false); any = any || again) {
     peers_changed_ = false;
-    waits = false;
+    peers_wait_ = false;
     for (auto& [node, peer] : peers_) {
       if (peer.wants_mark()) send_mark(node, peer, view.now, out);
       for (Gate* gate : {&peer.link, &peer.replica}) again |= release(*gate, view, out);
-      waits |= !peer.link.empty() || !peer.replica.empty();
+      peers_wait_ |= !peer.link.empty() || !peer.replica.empty();
     }
-    for (Gate* gate : {&disk_, &loop_}) again |= release(*gate, view, out);
+    again |= release(disk_, view, out);
   }
-  if ((waits || !idle()) && !std::exchange(ticking_, true)) out.arm(shed_timer, tick_due_ = view.now + shed_period);
+  if (peers_wait_ || !idle()) start_timer(view.now, out);
   return any;
 }
 
@@ -257,14 +262,17 @@ bool Control::release(Gate& gate, const port::View& view, port::Outbox& out) {
   return any;
 }
 
-void Control::on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out) {
-  if (ticket != shed_timer) loop_.window.on_reached(ticket.number, view.now);
-  mark_loop(view.now, out);
-  if (ticket != shed_timer) return;
+void Control::start_timer(Instant now, port::Outbox& out) {
+  if (std::exchange(ticking_, true)) return;
+  if (now > ticked_at_ + shed_period) lateness_ = {};
+  out.arm({port::Room::flow, 0}, tick_due_ = now + shed_period);
+}
+
+void Control::on_timer(const port::View& view, port::Outbox& out) {
   ticking_ = false;
-  lateness_ += (std::min<Duration>(view.now - tick_due_, 4 * loop_limits.delay) - lateness_) / 8;
+  ticked_at_ = view.now;
+  lateness_ += (std::min<Duration>(view.now - tick_due_, 8 * lateness_tolerated) - lateness_) / 4;
   peers_changed_ = true;
-  shed(loop_, {}, view, out);
   shed(disk_, {}, view, out);
   for (auto& [node, peer] : peers_) {
     shed(peer.link, node, view, out);
@@ -274,51 +282,41 @@ void Control::on_timer(port::Ticket ticket, const port::View& view, port::Outbox
   }
 }
 
+Resource Control::cause_at(const Peer& peer, Instant now) const {
+  const Window& window = peer.replica.window;
+  // The window may be reserved for writes that wait for this node's commit.
+  if (2 * window.in_flight() < window.load() && disk_.window.has_mark()) return Resource::disk;
+  return 2 * peer.link.window.backlog_age(now) > window.backlog_age(now) ? Resource::link : Resource::replica;
+}
+
 void Control::shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out) {
   std::vector<Waiter> late = gate.take_late(view.now);
   if (late.empty()) return;
-  Resource resource = gate.resource();
-  if (resource == Resource::replica && 2 * gate.window.in_flight() < gate.window.load() && disk_.window.has_mark())
-    resource = Resource::disk;  // the window is reserved for writes that wait for this node's commit
-  if (resource == Resource::replica &&
-      2 * peers_.at(peer).link.window.backlog_age(view.now) > gate.window.backlog_age(view.now))
-    resource = Resource::link;
+  const Resource resource =
+      gate.resource() == Resource::replica ? cause_at(peers_.at(peer), view.now) : gate.resource();
   const Result<> refusal =
       std::unexpected(refuse(late.size(), {resource, peer, view.now}, gate.retry_after(view.now), out));
   for (Waiter& waiter : late) waiter.then(refusal, view, out);
 }
 
-Result<> Control::admit_read(Instant now, port::Outbox& out) {
-  if (!gets_.is_too_long(now) || planted(Bug::reads_not_limited)) return {};
-  return std::unexpected(refuse_read(gets_, now, out));
+std::string Control::Overload::message() const {
+  return fmt::format("{} is at its limit: try again", cause_of(*this).message);
 }
 
-Result<> Control::admit_read(std::span<const NodeId> nodes, std::size_t needed, const port::View& view,
-                             port::Outbox& out) {
-  if (!has_slow_link(view.now)) return {};
-  const auto saturated = std::ranges::find_if(nodes, [&](NodeId node) { return is_saturated(node, view.now); });
-  const auto can_answer = [&](NodeId node) { return view.peers.reachable(node) && !is_saturated(node, view.now); };
-  if (saturated == nodes.end() || std::cmp_greater_equal(std::ranges::count_if(nodes, can_answer), needed)) return {};
-  // A single silent peer may have hung, and the read will then go to another.
-  if (nodes.size() == 1 && ask(*saturated, &Peer::queue_delay, view.now) < Peer::limits.delay) return {};
-  return std::unexpected(refuse(1, {Resource::link, *saturated, view.now}, Peer::lag_max / 2, out));
-}
-
-Error Control::refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out) {
-  return refuse(1, {Resource::disk, {}, now}, std::min<Duration>(backlog.delay(now) / 2, 1s), out);
+Control::Overload Control::real_cause(Overload overload, Instant now) const {
+  if (is_cpu_saturated_ || loop_delay(now) > lateness_tolerated) overload.resource = Resource::cpu;
+  return overload;
 }
 
 Error Control::refuse(std::size_t count, Overload overload, Duration retry_after, port::Outbox& out) {
-  // A late event loop makes every resource look slow.
-  if (!loop_.empty() || lateness_ > loop_limits.delay) overload.resource = Resource::cpu;
-  const auto [notice, cause] = cause_of(overload.resource);
+  overload = real_cause(overload, overload.at);
+  const auto [notice, cause] = cause_of(overload);
   const bool is_new = !overload_ || overload.at >= overload_->at + overload_logged_after;
   if (is_new) out.notice(notice, port::Severity::warning, {}, fmt::format("overloaded: {} is at its limit", cause));
   overload_ = overload;
   out.count(notice, count - (is_new ? 1 : 0));
   out.count(port::NoticeKind::request_overloaded, count);
-  return {ErrorCode::overloaded, fmt::format("{} is at its limit: try again", cause),
-          static_cast<std::uint32_t>(retry_after / 1ms)};
+  return {ErrorCode::overloaded, overload.message(), static_cast<std::uint32_t>(retry_after / 1ms)};
 }
 
 // --- Questions ---
@@ -333,11 +331,37 @@ Gate* Control::replica(NodeId peer) {
   return found != peers_.end() && found->second.measured ? &found->second.replica : nullptr;
 }
 
+Control::Queues Control::queues(Instant now) const {
+  const auto keep_longer = [](Queue& queue, const Queue& other) { queue = other.delay > queue.delay ? other : queue; };
+  Queues queues;
+  keep_longer(queues.of_reads, {std::max(gets_.delay(now), scans_.delay(now)), Resource::disk});
+  if (!disk_.window.is_stalled(now))
+    keep_longer(queues.of_writes, {std::max(disk_.delay(now), disk_.window.excess_delay(now)), Resource::disk});
+  std::vector<Queue> links;
+  std::vector<Duration> round_trips;
+  for (const auto& [node, peer] : peers_) {
+    if (!peer.measured || now > peer.link.window.marked_at() + 2 * Peer::mark_period) continue;
+    round_trips.push_back(peer.link.window.base());
+    if (!peer.link.window.is_stalled(now)) links.push_back({peer.link_delay(now), Resource::link, node});
+    if (!peer.hangs(now)) keep_longer(queues.of_writes, {peer.replica.delay(now), cause_at(peer, now), node});
+  }
+  std::ranges::stable_sort(links, {}, &Queue::delay);
+  std::ranges::sort(round_trips);
+  if (!links.empty() && !planted(Bug::small_reads_not_limited)) {
+    keep_longer(queues.of_reads, links[(links.size() - 1) / 2]);
+    queues.of_slowest_link = links.back();
+  }
+  if (!round_trips.empty()) queues.round_trip = round_trips[round_trips.size() / 2];
+  keep_longer(queues.of_writes, queues.of_reads);
+  return queues;
+}
+
 Duration Control::hedge_backoff(std::span<const NodeId> replicas, Instant now) const {
+  if (!has_slow_link(now)) return hedge_delay_;
   Duration shortest = Peer::lag_max;
   for (const NodeId node : replicas)
     if (node != self_) shortest = std::min(shortest, ask(node, &Peer::queue_delay, now));
-  return shortest < Peer::limits.delay ? Duration() : Peer::lag_max + shortest;
+  return std::max(hedge_delay_, shortest < Peer::limits.delay ? Duration() : Peer::lag_max + shortest);
 }
 
 void Control::probe(NodeId node, Instant now, port::Outbox& out) {

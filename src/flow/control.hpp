@@ -33,16 +33,15 @@ class Reservation {
   std::array<Window*, 4> windows_{};  ///< with more replicas, those that are left out fill together with these
 };
 
-/// A node's flow control (docs/internals/overload.md). It has a gate for each resource:
+/// A node's flow control (docs/internals/overload.md). It has a gate for each resource that takes bytes:
 ///
-/// - the event loop, in requests;
 /// - the disk, in bytes written;
 /// - the link to each peer, in bytes sent;
 /// - each peer as a replica: the same bytes, until that peer has handed them to its disk.
 ///
 /// It learns of the work by looking at the node's effects. It holds back the messages that may wait, and refuses the
-/// reads that would wait too long for the disk. Modules ask it before they begin a write. A peer of an older release
-/// answers no marks, so its gates are always open.
+/// reads that the disk would finish too late. Modules ask it before they begin a write, and Entry asks it how long the
+/// queues are. A peer of an older release answers no marks, so its gates are always open.
 class Control {
  public:
   explicit Control(NodeId self);
@@ -50,38 +49,37 @@ class Control {
   /// Accounts for the effects from `first` on. Call it after each step.
   void account(std::size_t first, const port::Peers& peers, Instant now, port::Outbox& out);
   /// Returns whether advance() must follow that.
-  bool may_advance() const { return !idle() || peers_changed_ || ticking_; }
+  bool may_advance() const { return !idle() || peers_changed_ || peers_wait_; }
   /// Begins the work that has become possible. Returns whether it has called any waiter.
   bool advance(const port::View& view, port::Outbox& out);
   /// Returns the answer to a read that account() has kept from the disk. The node must treat it as the disk's own.
   port::StorageAnswered take_refused_read();
   bool has_refused_read() const { return !refused_reads_.empty(); }
   void on_stored(const port::StorageAnswered& stored, Instant now);
-  void on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out);
+  /// Arms the timer that refuses late work and measures the event loop, unless it is armed.
+  void start_timer(Instant now, port::Outbox& out);
+  void on_timer(const port::View& view, port::Outbox& out);
   void on_message(NodeId from, const wire::FlowMark& mark, Instant now, port::Outbox& out);
   void on_message(NodeId from, const wire::FlowAck& ack, Instant now);
   void on_peer_lost(NodeId peer);
   /// Call it about once a second.
   void poll(const port::View& view, port::Outbox& out);
 
-  Gate& loop() { return loop_; }
   Gate& disk() { return disk_; }
   /// Returns null for a node that is not measured, such as this one.
   Gate* replica(NodeId peer);
-  /// Acts as Gate::hold_request(). The waiters at a replica's gate are also called when that replica hangs or is lost,
-  /// so that they can choose again.
-  void hold(Gate& gate, Waiter waiter, Instant arrived, Instant deadline, Instant now);
 
-  /// Records that the event loop begins a client's request.
-  void on_request(Instant now, port::Outbox& out);
-
-  /// Fails with `overloaded` if the disk has too many reads for a request that needs this node's own row.
-  Result<> admit_read(Instant now, port::Outbox& out);
-  /// Fails with `overloaded` if a read needs so many of these nodes, and the links to the others are saturated.
-  Result<> admit_read(std::span<const NodeId> nodes, std::size_t needed, const port::View& view, port::Outbox& out);
-  /// Returns the gate at which a write has to wait, or null. Replicas without space count only while the others are
-  /// too few: `suffice` gets a bit for each of `replicas` that could take the write.
-  Gate* closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view);
+  struct Write {
+    std::uint64_t work{};
+    Instant arrived;  ///< when this node began the request
+    Instant deadline;
+    bool renews_lease{};
+  };
+  /// Returns whether a write may begin: the disk has space, and `suffice` holds for the bits of the `replicas` that
+  /// have space. Otherwise the write waits at a gate, with the Waiter::then that `make_callback` returns. It must ask
+  /// again when its turn comes, since that also happens when a replica hangs or is lost.
+  bool admit_write(const Write& write, std::span<const NodeId> replicas, const auto& suffice, const auto& make_callback,
+                   const port::View& view);
   Reservation reserve(std::span<const NodeId> replicas, std::uint64_t work);
   /// Reserves the disk for a write that first needs a round trip to the replicas. The longer that takes, the less it
   /// reserves: the disk does other work meanwhile.
@@ -92,9 +90,15 @@ class Control {
   bool hangs(NodeId peer, Instant now) const { return ask(peer, &Peer::hangs, now); }
   bool is_congested(NodeId peer, Instant now) const { return ask(peer, &Peer::is_congested, now); }
   bool is_saturated(NodeId peer, Instant now) const { return ask(peer, &Peer::is_saturated, now); }
-  /// Returns zero unless the links to all these replicas have queues, where a hedged read would only add to the load.
+  /// Returns whether this node's disk has so many reads that another replica should be asked first.
+  bool has_read_backlog(Instant now) const { return gets_.exceeds(300ms, now); }
+  /// Returns how much longer than usual a read should wait before it hedges, since that adds to an overload.
   Duration hedge_backoff(std::span<const NodeId> replicas, Instant now) const;
-  /// Returns whether any link has lately been slow. If not, reads need not ask the last two questions.
+  /// Returns the part of that which applies to all reads.
+  Duration hedge_delay() const { return hedge_delay_; }
+  /// Records whether requests wait at the node's Entry. Background work and hedged reads then yield to them.
+  void set_load(Window::Load load, Duration hedge_delay);
+  /// Returns whether any link has lately been slow. If not, no link is saturated.
   bool has_slow_link(Instant now) const { return now < slow_link_until_; }
   /// Sends a mark unless one is under way, so that hangs() can tell soon.
   void probe(NodeId peer, Instant now, port::Outbox& out);
@@ -106,16 +110,41 @@ class Control {
   /// node has background data waiting, and the link must have carried a mark after it. Ask again soon after a `false`.
   bool is_overdue(NodeId peer, Instant asked, Duration timeout, Instant now, port::Outbox& out);
 
+  struct Queue {
+    Duration delay{};
+    Resource resource{};
+    NodeId peer{};
+  };
+  /// The longest queues of disks and links that requests have to pass. Those of one slow replica do not count, nor
+  /// those of a resource that hangs, because less load would not shorten them.
+  struct Queues {
+    Queue of_reads{};
+    Queue of_writes{};
+    Queue of_slowest_link{};  ///< writes can do without it, but reads may have chosen it
+    Duration round_trip{};    ///< to a typical peer
+  };
+  Queues queues(Instant now) const;
+  /// Returns how late the event loop is. That is known only while the timer runs.
+  Duration loop_delay(Instant now) const {
+    return ticking_ ? std::max(lateness_, now - tick_due_) : now == ticked_at_ ? lateness_ : Duration();
+  }
+
   struct Overload {
     Resource resource{};
-    NodeId peer;  ///< of a link or a replica
-    Instant at;
+    NodeId peer{};  ///< of a link or a replica, if it is known
+    Instant at{};
+
+    /// Returns the message of a refusal.
+    std::string message() const;
   };
+  void set_cpu_saturated(bool is_saturated) { is_cpu_saturated_ = is_saturated; }
+  /// Returns the CPU in place of a resource that only looks slow because of it.
+  Overload real_cause(Overload overload, Instant now) const;
   /// Records that so many requests are refused, and returns their error.
   Error refuse(std::size_t count, Overload overload, Duration retry_after, port::Outbox& out);
   /// Returns the cause of the last refusal of a request, if that was in the last ten seconds.
   std::optional<Overload> overload(Instant now) const;
-  bool idle() const { return loop_.empty() && disk_.empty(); }
+  bool idle() const { return disk_.empty(); }
 
  private:
   struct DiskMark {
@@ -133,31 +162,47 @@ class Control {
   /// These return whether they have taken the effect.
   bool account(const port::Store& store, Instant now, port::Outbox& out);
   bool account(port::SendMessage& send, const port::Peers& peers, Instant now, port::Outbox& out);
-  void mark_loop(Instant now, port::Outbox& out);
+  Gate* closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view);
+  bool may_overtake(const Write& write, const Gate& gate, Instant now);
   void send_mark(NodeId to, Peer& peer, Instant now, port::Outbox& out);
   void add_load(NodeId to, Peer& peer, std::uint64_t work, Instant now, port::Outbox& out);
   bool release(Gate& gate, const port::View& view, port::Outbox& out);
+  /// Returns why writes wait at the peer's gate as a replica.
+  Resource cause_at(const Peer& peer, Instant now) const;
   void shed(Gate& gate, NodeId peer, const port::View& view, port::Outbox& out);
-  Error refuse_read(const ReadBacklog& backlog, Instant now, port::Outbox& out);
   bool has_disk_backlog(Instant now) const { return disk_.has_background() && !disk_.window.is_stalled(now); }
 
   NodeId self_;
-  Gate loop_;
   Gate disk_;
   ReadBacklog gets_;
   ReadBacklog scans_;
   std::vector<port::StorageAnswered> refused_reads_;
   std::map<NodeId, Peer> peers_;  ///< never erased: reservations refer to them
   bool peers_changed_{};          ///< since the last advance(), the gate of a peer may have opened or got a waiter
+  bool peers_wait_{};             ///< it then had waiters
   std::deque<DiskMark> disk_marks_;
   std::optional<port::Ticket> last_store_;  ///< while it is under way
   std::uint64_t last_mark_{};
   bool ticking_{};
   Instant tick_due_;
+  Instant ticked_at_;
   Duration lateness_{};  ///< of that timer, smoothed
   std::optional<Overload> overload_;
   Instant slow_link_until_;
+  Duration hedge_delay_{};
+  bool has_waiting_requests_{};
+  bool is_cpu_saturated_{};
+  std::array<Instant, 2> overtaking_paid_until_;  ///< by other writes, and by renewals
 };
+
+bool Control::admit_write(const Write& write, std::span<const NodeId> replicas, const auto& suffice,
+                          const auto& make_callback, const port::View& view) {
+  Gate* gate = closed_gate(replicas, suffice, view);
+  if (gate == nullptr || may_overtake(write, *gate, view.now)) return true;
+  gate->hold_request({write.work, make_callback(), {}, write.arrived, write.deadline});
+  peers_changed_ = true;
+  return false;
+}
 
 Gate* Control::closed_gate(std::span<const NodeId> replicas, const auto& suffice, const port::View& view) {
   if (!disk_.admits_request(view.now)) return &disk_;
@@ -186,6 +231,11 @@ inline constexpr std::uint32_t stretch_max = 16;
 inline std::uint32_t stretch(const port::View& view, NodeId peer) {
   const Duration round_trip = view.flow != nullptr ? view.flow->round_trip(peer) : Duration();
   return static_cast<std::uint32_t>(std::clamp<Duration::rep>(round_trip / 10ms, 1, stretch_max));
+}
+
+/// Returns how much longer than usual any step should wait before it is repeated at another node.
+inline Duration hedge_backoff(const port::View& view) {
+  return view.flow != nullptr ? view.flow->hedge_delay() : Duration();
 }
 
 /// Acts as Control::is_overdue(), or goes by the time alone if there is no flow control or no link.

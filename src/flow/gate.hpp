@@ -16,18 +16,23 @@ enum class Resource : std::uint8_t { cpu, disk, link, replica, key };
 
 /// Work that waits at a gate. It has had no effect so far.
 struct Waiter {
+  using Then = std::move_only_function<void(const Result<>&, const port::View&, port::Outbox&)>;
+
   std::uint64_t work{};  ///< in the unit of the gate's window
   /// Is called once: to begin the work, or with `overloaded` to refuse it.
-  std::move_only_function<void(const Result<>&, const port::View&, port::Outbox&)> then;
+  Then then;
   NodeId sender{};  ///< of a message, which is dropped without a call when that node's connection is lost
+  // Of a request:
+  Instant arrived{};  ///< when the node began it
+  Instant deadline{};
 };
 
 /// The queue in front of one resource. Work passes while the resource's window has space, and waits here otherwise,
 /// where it can still be refused without effect. There are three lanes:
 ///
-/// 1. *Replication* completes writes that are under way, so it goes first.
-/// 2. *Requests* go by earliest deadline. One that would begin too late to finish is refused as soon as that shows.
-///    It may wait for half of its time, or for an eighth once the backlog has lasted that long.
+/// 1. *Replication* completes writes that are under way, so it goes first, unless a small request has waited for long.
+/// 2. *Requests* go in the order of their arrival, but large ones later. Entry keeps this lane
+///    short. A request that has waited for half of its time all the same is refused.
 /// 3. *Background* work uses the space that the others leave. It is sure of an eighth of the window.
 class Gate {
  public:
@@ -37,13 +42,14 @@ class Gate {
 
   /// Return whether work of a lane may begin now. Replication ignores the reservations of new requests.
   bool admits_replication(Instant now) const { return replication_.empty() && has_space(window.in_flight(), now); }
-  bool admits_request(Instant now) const { return replication_.empty() && has_space(window.load(), now); }
+  bool admits_request(Instant now) const {
+    return (replication_.empty() || is_requests_turn_) && has_space(window.load(), now);
+  }
   /// Also counts the work against the lane's share, if it may begin.
   bool admit_background(std::uint64_t work, Instant now) { return background_.empty() && take_share(work, now); }
 
   void hold_replication(Waiter waiter, Instant deadline);
-  /// `arrived`: when the request first waited at any gate. It keeps half of its time from then for the work itself.
-  void hold_request(Waiter waiter, Instant arrived, Instant deadline, Instant now);
+  void hold_request(Waiter waiter);
   void hold_background(Waiter waiter);
 
   /// Removes and returns the next waiter that may begin.
@@ -57,31 +63,32 @@ class Gate {
   Resource resource() const { return resource_; }
   bool empty() const { return replication_.empty() && requests_.empty() && background_.empty(); }
   bool has_background() const { return !background_.empty(); }
+  /// Returns how long ago the next request has arrived. It may have waited at other gates before.
+  Duration delay(Instant now) const {
+    return requests_.empty() ? Duration() : now - requests_.begin()->second.waiter.arrived;
+  }
   /// Returns how long a refused client should wait.
   Duration retry_after(Instant now) const;
 
   Window window;
+  bool has_demand{};  ///< requests wait for this resource elsewhere, so background work must leave it to them
 
  private:
   struct Request {
     Waiter waiter;
-    Duration allowed{};  ///< its whole wait
+    Instant latest;  ///< when it has to begin
   };
 
   bool has_space(std::uint64_t load, Instant now) const;
   bool take_share(std::uint64_t work, Instant now);
-  /// Returns how long so much work of requests waits, at the pace of the present backlog.
-  Duration predict(std::uint64_t ahead, Instant now) const;
 
   Resource resource_;
   const Gate* shared_with_;
   std::deque<std::pair<Instant, Waiter>> replication_;  ///< with their deadlines
-  std::multimap<Instant, Request> requests_;            ///< by the latest time to begin
+  std::multimap<Instant, Request> requests_;            ///< in their order
   std::deque<Waiter> background_;
 
-  Instant backlog_began_;  ///< when `requests_` was last empty
-  Instant served_since_;
-  std::uint64_t served_{};  ///< the work of requests that have begun since then
+  bool is_requests_turn_{};  ///< take_next() has just returned one
   std::uint64_t share_used_{};
   std::uint64_t share_ends_{};  ///< the offset in the window at which the share is free again
 };

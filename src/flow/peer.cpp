@@ -43,7 +43,7 @@ bool Peer::hangs(Instant now) const { return replica.window.is_stalled(now) && !
 bool Peer::is_saturated(Instant now) const {
   constexpr std::size_t marks_min = 4;  // one large message has one mark, and says little about the rate
   constexpr Duration read_delay_max = 300ms;
-  if (marks_.size() < marks_min || planted(Bug::small_reads_not_limited)) return false;
+  if (marks_.size() < marks_min) return false;
   const Window& window = link.window;
   if (std::max(queue_delay(now), window.backlog_age(now) - window.base()) < limits.delay) return false;
   const Duration predicted = window.time_for(window.in_flight());
@@ -53,6 +53,13 @@ bool Peer::is_saturated(Instant now) const {
 Duration Peer::queue_delay(Instant now) const {
   if (now >= acked_at_ + mark_period) return {};
   return std::clamp<Duration>(acked_at_ - heard_to_ - link.window.base(), {}, lag_max);
+}
+
+Duration Peer::link_delay(Instant now) const {
+  const Window& window = link.window;
+  const Duration if_full = window.in_flight() > window.size() ? limits.delay : Duration();  // before any mark shows it
+  const Duration delay = std::max({queue_delay(now), window.backlog_age(now) - window.base(), link.delay(now)});
+  return std::max(if_full, delay * (limits.delay / 1ms) / (std::max(limits.delay, window.base()) / 1ms));
 }
 
 }  // namespace starling::flow

@@ -38,6 +38,9 @@ class Peer {
   bool is_saturated(Instant now) const;
   /// Returns how long messages have lately waited in the link's queues, up to `lag_max`.
   Duration queue_delay(Instant now) const;
+  /// Returns how long a message waits for the link now, at its gate or in the network. A long link tolerates a
+  /// longer queue, so its delay counts for less.
+  Duration link_delay(Instant now) const;
   /// Returns the time until which all that was sent has arrived.
   Instant heard_to() const { return heard_to_; }
 

@@ -10,9 +10,6 @@ constexpr Duration latency_min = 20ms;
 /// A longer commit means that the disk is in trouble, and reads should go to another replica.
 constexpr Duration commit_wait_max = 500ms;
 constexpr Duration measurement_lifetime = 1s;
-constexpr Duration burst_length = 1s;
-constexpr Duration burst_delay_max = 250ms;
-constexpr Duration standing_delay_max = 100ms;
 
 }  // namespace
 
@@ -21,9 +18,9 @@ Duration ReadBacklog::Sample::time_per_read(Instant now) const {
 }
 
 void ReadBacklog::on_backlog(port::Ticket ticket, Instant now, const std::optional<port::Ticket>& write) {
-  if (sample_) return;
-  sample_ = {ticket, write, write ? now + commit_wait_max : now, outstanding_};
-  if (!is_measured(now)) began_ = now;
+  // Reads that are submitted together may also finish together, so only the last shows the time per read.
+  if (sample_ && sample_->submitted != now) return;
+  sample_ = {ticket, write, now, write ? now + commit_wait_max : now, outstanding_};
 }
 
 void ReadBacklog::end_sample(Instant now) {
@@ -42,12 +39,10 @@ void ReadBacklog::on_drained(Instant now) {
 bool ReadBacklog::is_measured(Instant now) const { return measured_ && now < *measured_ + measurement_lifetime; }
 
 Duration ReadBacklog::delay(Instant now) const {
-  return outstanding_ *
-         std::max(is_measured(now) ? time_per_read_ : Duration(), sample_ ? sample_->time_per_read(now) : Duration());
-}
-
-Duration ReadBacklog::delay_max(Instant now) const {
-  return now < began_ + burst_length ? burst_delay_max : standing_delay_max;
+  // The answer of the timed read may be waiting for the event loop, so its wait says little about many further reads.
+  const Duration timed =
+      sample_ ? std::min(outstanding_, 2 * sample_->ahead) * sample_->time_per_read(now) : Duration();
+  return std::max(timed, is_measured(now) ? outstanding_ * time_per_read_ : Duration());
 }
 
 }  // namespace starling::flow

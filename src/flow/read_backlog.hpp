@@ -29,11 +29,8 @@ class ReadBacklog {
     if (outstanding_ == outstanding_drained) on_drained(now);
   }
 
-  /// Returns whether a further read should be refused. As at a Gate, a burst may wait longer than a standing backlog.
-  /// A read that completes work under way gets a `slack` of 2.
-  bool is_too_long(Instant now, std::int64_t slack = 1) const {
-    return outstanding_ > slack * outstanding_min && delay(now) > slack * delay_max(now);
-  }
+  /// Returns whether many reads wait, and a further one would wait for longer than this.
+  bool exceeds(Duration wait, Instant now) const { return outstanding_ > outstanding_min && delay(now) > wait; }
   Duration delay(Instant now) const;
 
  private:
@@ -44,6 +41,7 @@ class ReadBacklog {
   struct Sample {
     port::Ticket ticket;
     std::optional<port::Ticket> write;
+    Instant submitted;
     Instant timed_from;
     std::int64_t ahead{};
 
@@ -54,13 +52,11 @@ class ReadBacklog {
   void end_sample(Instant now);
   void on_drained(Instant now);
   bool is_measured(Instant now) const;
-  Duration delay_max(Instant now) const;
 
   std::int64_t outstanding_{};
   std::optional<Sample> sample_;
   Duration time_per_read_{};
   std::optional<Instant> measured_;  ///< when `time_per_read_` was
-  Instant began_;                    ///< the present series of measurements
   Instant shrank_;                   ///< when the reads last fell to `outstanding_min`
 };
 

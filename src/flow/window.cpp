@@ -67,7 +67,9 @@ void Window::measure(const Mark& mark, Instant now) {
   const Duration bounded = std::min(latency, limits_.base_max);
   // So little work cannot have caused the delay. Later work counts, since a disk may have committed it together.
   // A larger base widens the window, so only the smallest window may hold more than the minimum.
-  const bool is_light = mark.ahead + in_flight() <= (size_ == limits_.min ? 3 : 1) * limits_.min;
+  const bool is_light = node_load_ != Load::light
+                            ? mark.ahead <= limits_.min / 16
+                            : mark.ahead + in_flight() <= (size_ == limits_.min ? 3 : 1) * limits_.min;
   const bool has_slowed = is_light && latency > base() + delay() / 4;
   base_ = has_slowed ? bounded : std::min(base_.value_or(bounded), bounded);
   next_base_ = has_slowed ? bounded : std::min(next_base_.value_or(bounded), bounded);
@@ -94,7 +96,8 @@ void Window::poll(Instant now) {
   longest_pause_ = longest_pause_ * 3 / 4;
   if (now >= ceiling_used_ + 1s) ceiling_ = std::max(limits_.initial, ceiling_ / 2);
   if (now >= period_began_ + base_period && next_base_) {
-    base_ = std::exchange(next_base_, std::nullopt);
+    base_ = node_load_ == Load::heavy ? std::min(*next_base_, base() + delay() / 4) : *next_base_;
+    next_base_.reset();
     period_began_ = now;
     draining_until_ = now + base() + delay();  // or a lasting queue would become the next base
   }

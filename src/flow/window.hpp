@@ -54,6 +54,10 @@ class Window {
   /// Forgets the work under way and all measurements, but not the reservations.
   void reset();
   void set_base_max(Duration base_max) { limits_.base_max = base_max; }
+  /// What the node's load says about a rise of the latency. While requests wait, even little work may have a queue. If
+  /// they are many, the queue also outlasts the period after which the base is measured anew.
+  enum class Load : std::uint8_t { light, waiting, heavy };
+  void set_load(Load load) { node_load_ = load; }
   /// Ages the measurements. Call it about once a second.
   void poll(Instant now);
 
@@ -74,6 +78,8 @@ class Window {
   bool has_mark() const { return !marks_.empty(); }
   /// Returns for how long the oldest outstanding mark has waited, or zero.
   Duration backlog_age(Instant now) const { return marks_.empty() ? Duration() : now - marks_.front().at; }
+  /// Returns by how much that exceeds the base and the tolerated delay.
+  Duration excess_delay(Instant now) const { return backlog_age(now) - base() - delay(); }
   /// Returns when the last mark was set.
   Instant marked_at() const { return marked_at_; }
   /// Returns whether the oldest mark is long overdue, with no progress meanwhile.
@@ -95,6 +101,7 @@ class Window {
   void expect_next_mark();
 
   Limits limits_;
+  Load node_load_{};
   std::uint64_t sent_{};
   std::uint64_t marked_{};
   std::uint64_t done_{};

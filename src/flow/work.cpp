@@ -23,6 +23,8 @@ std::uint64_t work_of_one(const T& message) {
     std::uint64_t bytes = message_overhead;
     for (const wire::Row& row : message.rows) bytes += row.key.size() + row.object.size();
     return bytes;
+  } else if constexpr (std::same_as<T, wire::ScanRequest>) {
+    return message_overhead + message.items.size() + message.pass.size() + 8 * message.known.size();
   } else if constexpr (std::same_as<T, wire::ForwardWrite>) {
     return message_overhead + message.key.size() + message.value.size() + message.base.size();
   } else if constexpr (std::same_as<T, wire::AtomicForward>) {
@@ -33,8 +35,8 @@ std::uint64_t work_of_one(const T& message) {
     return message_overhead + message.payload.size();
   } else {
     // These count so that their sender learns the round trip.
-    return port::OneOf<T, wire::ReadRequest, wire::AtomicPrepare, wire::ScanRequest, wire::PullRequest,
-                       wire::HandoffOffer, wire::HandoffGrant, wire::AtomicConfirm, wire::AtomicConfirmed>
+    return port::OneOf<T, wire::ReadRequest, wire::AtomicPrepare, wire::PullRequest, wire::HandoffOffer,
+                       wire::HandoffGrant, wire::AtomicConfirm, wire::AtomicConfirmed>
                ? message_overhead
                : 0;
   }

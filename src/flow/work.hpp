@@ -18,6 +18,13 @@ std::uint64_t work_of(const wire::Message& message);
 /// Returns whether the message is a page, a hint or a row of anti-entropy, for which no client waits.
 bool is_background(const wire::Message& message);
 
+/// Hands a read to the disk. It is refused if the disk's backlog would make it miss the deadline.
+template <class Read>
+void submit_read(port::Ticket ticket, Read&& read, Instant deadline, port::Outbox& out) {
+  out.store(ticket, std::forward<Read>(read));
+  std::get<port::Store>(out.effects().back()).deadline = deadline;
+}
+
 /// Sends the reply to a read. A large one waits for space on the link, and is refused if it would miss the deadline.
 template <class Reply>
 void send_reply(NodeId to, Reply&& reply, Instant deadline, port::Outbox& out) {

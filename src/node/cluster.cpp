@@ -180,6 +180,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   atomic.poll(view(now), out);
   poll_sites(now, out);
   flow.poll(view(now), out);
+  entry.poll();
   slow_disks.tick(view(now), membership, tickets, out);
   save_addresses(out);
   schedule_poll(now, out);

@@ -17,7 +17,7 @@
 #include "expiry/sweep.hpp"
 #include "feed/changes/service.hpp"
 #include "feed/feed.hpp"
-#include "flow/control.hpp"
+#include "flow/entry.hpp"
 #include "handoff/handoff.hpp"
 #include "health/judge/quorum_watch.hpp"
 #include "health/observe/event_watch.hpp"
@@ -117,6 +117,7 @@ struct Cluster {
   recovery::Recovering& recovering;
 
   mutable flow::Control flow{boot.node};  ///< outlives the modules, which hold reservations
+  flow::Entry entry{flow};
   topology::RingBook book;
   topology::VoterWatch voters{boot.node, votes, book};
   topology::Joiners joiners{config.installation};

@@ -72,13 +72,16 @@ bool EventDispatch::is_held_back(Event& event) const {
                                                               rooms.config.large_rate, rooms.tickets, now, out});
 }
 
-template <class Event>
-void EventDispatch::admit(Event&& event) const {
-  if (!rooms.cluster || !must_wait(event, rooms.cluster->flow, now, out)) return begin(std::move(event));
-  const auto resume = [&node = rooms](Event&& held, Instant later, port::Outbox& effects) {
+void EventDispatch::admit(port::MessageArrived&& event) const {
+  if (!rooms.cluster || !must_wait(event, rooms.cluster->flow, now)) return begin(std::move(event));
+  const auto resume = [&node = rooms](port::MessageArrived&& held, Instant later, port::Outbox& effects) {
     EventDispatch{node, later, effects}.begin(std::move(held));
   };
   hold(std::move(event), rooms.config.timeout, rooms.cluster->flow, now, resume);
+}
+
+void EventDispatch::admit(port::ClientAsked&& event) const {
+  if (!rooms.cluster || rooms.cluster->entry.admit(event, rooms.config.timeout, now, out)) begin(std::move(event));
 }
 
 void EventDispatch::operator()(port::MessageArrived&& event) {
@@ -131,7 +134,9 @@ void EventDispatch::on_timer(Cluster& cluster, port::Ticket ticket) const {
   switch (ticket.room) {
     case port::Room::coordinator: return cluster.coordinator.on_timer(ticket.number, cluster.view(now), out);
     case port::Room::atomic: return cluster.atomic.on_timer(ticket.number, cluster.view(now), out);
-    case port::Room::flow: return cluster.flow.on_timer(ticket, cluster.view(now), out);
+    case port::Room::flow:
+      cluster.flow.on_timer(cluster.view(now), out);
+      return cluster.entry.on_tick(now, out);
     case port::Room::handoff: return cluster.handoff.on_timer(ticket, cluster.view(now), out);
     case port::Room::transfer: return cluster.transfer.on_timer(ticket, cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_timer(ticket, cluster.view(now), out);

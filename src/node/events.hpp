@@ -23,15 +23,16 @@ struct EventDispatch {
   void operator()(port::SeedsResolved&& event);
   void operator()(port::StopAsked&& event);
   void operator()(port::SiteAnswer&& event);
+  /// Begins a request that has been admitted.
+  void begin(port::ClientAsked&& event) const;
 
  private:
   template <class Event>
   bool is_held_back(Event& event) const;
-  /// Begins the event, or lets it wait at a gate.
-  template <class Event>
-  void admit(Event&& event) const;
+  /// These begin the event, or let it wait.
+  void admit(port::MessageArrived&& event) const;
+  void admit(port::ClientAsked&& event) const;
   void begin(port::MessageArrived&& event) const;
-  void begin(port::ClientAsked&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;
   /// Wakes the watches and long polls that wait for the write.
   void signal_write(Cluster& cluster, port::Ticket ticket, const storage::Answer& answer) const;

@@ -24,19 +24,23 @@ class EventBatch {
   void run(std::span<port::Event> events) {
     for (port::Event& event : events) {
       react(std::move(event));
-      while (rooms_.cluster && (rooms_.cluster->flow.has_refused_read() || out_.has_local())) react_to_own_event();
+      react_to_own_events();
     }
-    end_routine();
+    do end_routine();  // its answers let further requests begin
+    while (begin_waiting_requests());
   }
 
  private:
-  void react(port::Event&& event) {
+  void react(port::Event&& event, bool is_admitted = false) {
     const bool routine = rooms_.life == Rooms::Life::ready && is_routine(event);
     if (!routine) end_routine();
     if (rooms_.life == Rooms::Life::halted) return;
     const std::size_t first = out_.effects().size();
     rooms_.update_time(now_, out_);
-    std::visit(EventDispatch{rooms_, now_, out_}, std::move(event));
+    if (is_admitted)
+      EventDispatch{rooms_, now_, out_}.begin(std::get<port::ClientAsked>(std::move(event)));
+    else
+      std::visit(EventDispatch{rooms_, now_, out_}, std::move(event));
     const auto& cluster = rooms_.cluster;
     if (cluster && out_.effects().size() > first) cluster->flow.account(first, rooms_.membership, now_, out_);
     const bool has_resumed = cluster && cluster->flow.may_advance() && cluster->flow.advance(cluster->view(now_), out_);
@@ -49,10 +53,24 @@ class EventBatch {
     heeded_ = out_.effects().size();
   }
 
-  void react_to_own_event() {
-    flow::Control& flow = rooms_.cluster->flow;
-    react(flow.has_refused_read() ? port::Event(flow.take_refused_read())
-                                  : port::Event(port::MessageArrived{rooms_.boot.node, out_.take_local()}));
+  void react_to_own_events() {
+    while (rooms_.cluster && (rooms_.cluster->flow.has_refused_read() || out_.has_local())) {
+      flow::Control& flow = rooms_.cluster->flow;
+      react(flow.has_refused_read() ? port::Event(flow.take_refused_read())
+                                    : port::Event(port::MessageArrived{rooms_.boot.node, out_.take_local()}));
+    }
+  }
+
+  /// Returns whether any has begun.
+  bool begin_waiting_requests() {
+    bool any = false;
+    for (; rooms_.cluster && rooms_.cluster->entry.has_waiting(); any = true) {
+      auto asked = rooms_.cluster->entry.take_next(now_, out_);
+      if (!asked) break;
+      react(*std::move(asked), true);
+      react_to_own_events();
+    }
+    return any;
   }
 
   void end_routine() {
@@ -142,6 +160,19 @@ Result<> Node::check_quorums() const {
     return fail(ErrorCode::not_ready, "this node cannot serve: " + rooms_->waiting());
   if (!rooms_->cluster->quorum_watch.has_lost_most()) return {};
   return fail(ErrorCode::unavailable, "this node reaches no majority of the replicas of most keys");
+}
+
+void Node::set_cpu_saturated(bool is_saturated) {
+  if (rooms_->cluster) rooms_->cluster->flow.set_cpu_saturated(is_saturated);
+}
+
+bool Node::has_waiting_requests() const { return rooms_->cluster && rooms_->cluster->entry.has_waiting(); }
+
+std::int64_t Node::free_requests() const { return rooms_->cluster ? rooms_->cluster->entry.free_requests() : INT64_MAX; }
+
+std::string Node::overload_message(Instant now) const {
+  const auto shortage = rooms_->cluster ? rooms_->cluster->entry.shortage(now) : std::nullopt;
+  return shortage ? shortage->message() : std::string();
 }
 
 void Node::note_token_use(const TokenHash& token, WallTime wall) {

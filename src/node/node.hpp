@@ -68,6 +68,13 @@ class Node {
   bool is_established() const;
   /// Returns false while this member has lost state, and the others have not admitted its new incarnation.
   bool is_admitted() const;
+  /// Records whether the process is short of processor time, which makes every other resource look slow.
+  void set_cpu_saturated(bool is_saturated);
+  bool has_waiting_requests() const;
+  /// Returns how many more reads or writes this node can begin soon.
+  std::int64_t free_requests() const;
+  /// Returns the message that names the resource of which this node is short, or an empty one.
+  std::string overload_message(Instant now) const;
   void note_token_use(const TokenHash& token, WallTime wall);
 
   /// Returns the configuration, with the changes taken over since the start.

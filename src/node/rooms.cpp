@@ -107,6 +107,7 @@ bool Rooms::heed_effects(std::size_t effects_before, Instant now, port::Outbox& 
       troubles.record(*answer, now);
     else if (std::holds_alternative<port::Halt>(effect))
       life = Life::halted;
+    if (answer != nullptr && cluster) cluster->entry.on_answered(*answer, now);
     if (answer != nullptr && answer->token.value >= port::first_core_token)
       effect = cluster->feed.runner().take_answer(std::move(*answer), now);
   }
@@ -127,7 +128,7 @@ void Rooms::stop(Instant now, port::Outbox& out) {
 void Rooms::finish_stop(Instant now, port::Outbox& out) {
   const bool idle =
       !cluster || (cluster->coordinator.idle() && cluster->atomic.idle() && cluster->replica.in_flight() == 0 &&
-                   cluster->flow.idle());
+                   cluster->flow.idle() && !cluster->entry.has_waiting());
   if (now < stop_deadline_ && !(idle && chunk_pace.idle() && membership.departed())) return;
   life = Life::halted;
   out.add(port::Halt{.failed = false, .why = {}});

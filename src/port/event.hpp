@@ -57,10 +57,17 @@ struct StorageAnswered {
   Ticket ticket;
   Result<storage::Answer> answer;
 };
+/// What decides a request's place in the queue of an overloaded node.
+struct Priority {
+  std::uint64_t user{};        ///< a hash of the name; 0 without a login
+  std::uint32_t operation{};  ///< names an operation that may have several requests; else 0
+  std::uint32_t steps_done{};  ///< those of them that have succeeded
+};
 struct ClientAsked {
   ClientToken token;
   ClientRequest request;
   WallTime wall;
+  Priority priority{};
 };
 /// A connection that can carry messages to `node`: its hello was accepted.
 struct PeerConnected {

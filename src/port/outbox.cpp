@@ -16,7 +16,7 @@ void Outbox::send(NodeId to, wire::Message message) {
   effects_.emplace_back(std::in_place_type<SendMessage>, to, std::move(message), Instant());
 }
 void Outbox::store(Ticket ticket, storage::Command command) {
-  effects_.emplace_back(std::in_place_type<Store>, ticket, std::move(command));
+  effects_.emplace_back(std::in_place_type<Store>, ticket, std::move(command), Instant());
 }
 void Outbox::answer(ClientToken token, ClientReply reply) {
   effects_.emplace_back(std::in_place_type<AnswerClient>, token, std::move(reply));
@@ -37,7 +37,7 @@ template void Outbox::send(NodeId, wire::AtomicConfirmed&&);
 
 template <OneOf<storage::Get, storage::GetDigest, storage::Put, storage::Merge> Command>
 void Outbox::store(Ticket ticket, Command&& command) {
-  effects_.emplace_back(std::in_place_type<Store>, ticket, std::forward<Command>(command));
+  effects_.emplace_back(std::in_place_type<Store>, ticket, std::forward<Command>(command), Instant());
 }
 template void Outbox::store(Ticket, storage::Get&&);
 template void Outbox::store(Ticket, storage::GetDigest&&);

@@ -41,6 +41,7 @@ struct ArmTimer {
 struct Store {
   Ticket ticket;
   storage::Command command;
+  Instant deadline{};  ///< of a read, if it is known: when its reader stops waiting
 };
 struct AnswerClient {
   ClientToken token;

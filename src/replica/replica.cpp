@@ -84,10 +84,12 @@ SenderRing Replica::on_message(NodeId from, wire::ReadRequest&& request, const r
   const Waiting waiting{request.full ? Kind::read_in_full : Kind::read_digest, from, request.request, now + request.ttl,
                         bytes};
   if (request.full)
-    out.store(wait_for_storage(waiting),
-              storage::Get{request.partition, std::move(*key), request.write_id, request.outline});
+    flow::submit_read(wait_for_storage(waiting),
+                      storage::Get{request.partition, std::move(*key), request.write_id, request.outline},
+                      waiting.deadline, out);
   else
-    out.store(wait_for_storage(waiting), storage::GetDigest{request.partition, std::move(*key), request.write_id});
+    flow::submit_read(wait_for_storage(waiting),
+                      storage::GetDigest{request.partition, std::move(*key), request.write_id}, waiting.deadline, out);
   return SenderRing::known;
 }
 
@@ -166,7 +168,9 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
     if (items->changed_since && !items->pass.continued) watchers_.add(items->range, from, now);
     scan.items = Boxed(*std::move(items));
   }
-  out.store(wait_for_storage({Kind::scan, from, request.request, now + request.ttl, bytes}), std::move(scan));
+  const Instant deadline = now + request.ttl;
+  flow::submit_read(wait_for_storage({Kind::scan, from, request.request, deadline, bytes}), std::move(scan), deadline,
+                    out);
   return SenderRing::known;
 }
 

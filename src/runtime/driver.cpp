@@ -107,7 +107,7 @@ Clients::Greet Driver::greeter(gateway::redis::Settings settings) {
   redis_.settings = settings;
   redis_.check_quorums = [this] { return node_.check_quorums(); };
   redis_.log_warning = [this](const std::string& warning) { log_.warning(warning); };
-  return [this] { return gateway::redis::make_session(redis_, {.in_flight_pause = 128}); };
+  return [this] { return gateway::redis::make_session(redis_, {.in_flight_pause = 128, .follows_node = true}); };
 }
 
 Result<> Driver::listen_http(const Address& at, const gateway::http::Settings& settings) {
@@ -179,9 +179,9 @@ void Driver::on_stored(port::Ticket ticket, Result<storage::Answer>&& answer) {
   events_.emplace_back(std::in_place_type<port::StorageAnswered>, ticket, std::move(answer));
 }
 
-void Driver::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) {
+void Driver::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall, port::Priority priority) {
   if (std::holds_alternative<port::StatusRequest>(request)) update_usage(loop_.now());
-  events_.emplace_back(std::in_place_type<port::ClientAsked>, token, std::move(request), wall);
+  events_.emplace_back(std::in_place_type<port::ClientAsked>, token, std::move(request), wall, priority);
 }
 
 void Driver::end_turn() {
@@ -208,6 +208,7 @@ void Driver::step_all() {
   node_.set_wall_time(loop_.wall_lately());
   node_.step(stepping_, now, outbox_);
   stepping_.clear();
+  gateway_.free_requests = node_.free_requests();
   if (users_.update()) clients_.recheck();
   for (port::Effect& effect : outbox_.effects()) std::visit([this](auto& one) { carry_out(one); }, effect);
   outbox_.clear();
@@ -226,6 +227,7 @@ void Driver::tick() {
   if (users_.tick(now)) clients_.recheck();
   clients_.tick();
   wind_down();
+  node_.set_cpu_saturated(node_.has_waiting_requests() && processors_.is_saturated(now));
   update_usage(now);
   housekeeping_.tick(now);
 }

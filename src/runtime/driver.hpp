@@ -21,6 +21,7 @@
 #include "runtime/net/peer_links.hpp"
 #include "runtime/process/allocator.hpp"
 #include "runtime/process/process.hpp"
+#include "runtime/process/processor_use.hpp"
 #include "runtime/sites/site_calls.hpp"
 
 namespace starling::runtime {
@@ -63,7 +64,7 @@ class Driver final : public EventSink {
   void handle(port::Event&& event) override { events_.push_back(std::move(event)); }
   void on_message(NodeId from, wire::Message&& message) override;
   void on_stored(port::Ticket ticket, Result<storage::Answer>&& answer) override;
-  void on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) override;
+  void on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall, port::Priority priority) override;
   /// Why the loop was stopped.
   const std::optional<port::Halt>& halted() const { return halted_; }
 
@@ -111,11 +112,13 @@ class Driver final : public EventSink {
       .older_member = [this](const ring::PeerFeature& feature) { return node_.older_member(feature.since.protocol); },
       .levels = [this] { return std::pair(node_.config().read, node_.config().write); },
       .timeout = [this] { return node_.config().timeout; },
-      .partitions = [this] { return node_.partitions(); }};
+      .partitions = [this] { return node_.partitions(); },
+      .overload_message = [this] { return node_.overload_message(loop_.lately()); }};
   UserAccess users_{loop_, log_, node_, gateway_};
   gateway::redis::Server redis_{gateway_};
   FreedMemory freed_memory_;
   UsageMonitor usage_;
+  ProcessorUse processors_;
   Histogram lateness_{bounds_of_times()};  ///< of ticks
   Instant next_tick_;
 

@@ -81,7 +81,7 @@ void Housekeeping::poll() {
   std::vector<gateway::Asked> asked;
   channel_.poll(asked);
   requests_ += std::ssize(asked);
-  for (auto& [id, request] : asked)
+  for (auto& [id, request, priority] : asked)
     sink_.handle(port::ClientAsked{{port::own_request_bit | id}, std::move(request), wall_time()});
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <span>
 
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
@@ -22,6 +23,8 @@ constexpr Duration overload_length = 6s;
 /// Goodput counts from then on, when the queues have filled.
 constexpr Duration overload_settled = 2s;
 constexpr Duration recovery_max = 3s;
+/// Of the libraries. An operation of several steps may take longer than the timeout of one.
+constexpr Duration call_timeout = 5s;
 constexpr std::size_t outcomes_checked = 40;
 
 std::uint64_t in(Duration time, std::uint64_t per_second) {
@@ -42,8 +45,6 @@ class PressureTrial {
         load_(world_, {.hosts = {0, 1, 2}, .value_bytes = 256, .timeout = 1350ms + 4 * round_trip_}) {
     result_.seed = config.seed;
     result_.hosts = world_.hosts();
-    load_.config().reads =
-        kind_ == Pressure::disk && config.seed / static_cast<std::uint64_t>(Pressure::kinds) % 3 == 2;
     for (HostIndex host = 0; config.keeps_log && host < world_.hosts(); ++host)
       world_.host(host).on_notice = [this, host](const port::Notice& notice) {
         if (notice.severity != port::Severity::count)
@@ -63,8 +64,8 @@ class PressureTrial {
       case Pressure::hung_replica: hang_replica(); break;
       default: overload();
     }
-    for (const OpenLoad::Write& write : load_.writes())
-      ++(write.is_done() ? result_.done : is_refused(write) ? result_.refused : result_.in_doubt);
+    for (const OpenLoad::Request& request : load_.requests())
+      ++(request.is_done() ? result_.done : is_refused(request) ? result_.refused : result_.in_doubt);
     if (!result_.log.empty()) log_outcomes();
     result_.trace = world_.trace().hash();
     result_.events = world_.agenda().done();
@@ -75,18 +76,18 @@ class PressureTrial {
   }
 
  private:
-  static bool is_refused(const OpenLoad::Write& write) {
-    return write.error && !meaning_of(write.error->code).may_have_happened;
+  static bool is_refused(const OpenLoad::Request& request) {
+    return request.error && !meaning_of(request.error->code).may_have_happened;
   }
 
   void log_outcomes() {
     std::map<std::pair<std::int64_t, std::string>, std::pair<int, Duration>> seconds;
-    for (const OpenLoad::Write& write : load_.writes()) {
+    for (const OpenLoad::Request& request : load_.requests()) {
       const std::string outcome =
-          write.error ? write.error->message.substr(0, write.error->message.find(": try")) : "done";
-      auto& [count, time] = seconds[{write.began.since_start / 1s, outcome}];
+          request.error ? request.error->message.substr(0, request.error->message.find(": try")) : "done";
+      auto& [count, time] = seconds[{request.began.since_start / 1s, outcome}];
       ++count;
-      time += write.ended.value_or(world_.now()) - write.began;
+      time += request.ended.value_or(world_.now()) - request.began;
     }
     for (const auto& [second, sum] : seconds)
       result_.log += fmt::format("second {:3}: {:5} after {:4} ms: {}\n", second.first, sum.first,
@@ -98,13 +99,15 @@ class PressureTrial {
     if (!holds) verdict_.report(rule, 0, fmt::format("{} (round trip {} ms)", describe(), round_trip_ / 1ms));
   }
 
-  /// Gives all links the round trip, and a rate unless that is 0.
-  void shape_links(std::uint64_t rate) {
+  void for_each_link(const auto& change) {
     for (HostIndex from = 0; from < world_.hosts(); ++from)
-      for (HostIndex to = 0; to < world_.hosts(); ++to) {
-        world_.network().links().slow_down(from, to, round_trip_ / 2);
-        world_.network().links().limit(from, to, rate);
-      }
+      for (HostIndex to = 0; to < world_.hosts(); ++to) change(world_.network().links(), from, to);
+  }
+  void lengthen_links() {
+    for_each_link([&](auto& links, HostIndex from, HostIndex to) { links.slow_down(from, to, round_trip_ / 2); });
+  }
+  void narrow_links(std::uint64_t rate) {
+    for_each_link([&](auto& links, HostIndex from, HostIndex to) { links.limit(from, to, rate); });
   }
 
   void watch_queues() {
@@ -120,73 +123,161 @@ class PressureTrial {
   }
 
   void check_in_time(const std::string& rule, Instant since) {
-    for (const OpenLoad::Write& write : load_.writes())
-      if (write.began >= since)
-        check(rule, write.is_done() && *write.ended <= write.began + 1s + 6 * round_trip_, [&] {
-          return fmt::format("a write at {} ms ends after {} ms: {}", write.began.since_start / 1ms,
-                             (write.ended.value_or(world_.now()) - write.began) / 1ms,
-                             write.error ? write.error->message : "too late");
+    for (const OpenLoad::Request& request : load_.requests())
+      if (request.began >= since)
+        check(rule, request.is_done() && *request.ended <= request.began + 1s + 6 * round_trip_, [&] {
+          return fmt::format("a request at {} ms ends after {} ms: {}", request.began.since_start / 1ms,
+                             (request.ended.value_or(world_.now()) - request.began) / 1ms,
+                             request.error ? request.error->message : "too late");
         });
   }
 
   /// Reads keys of writes that were refused or acknowledged, spread over the run.
   void check_outcomes() {
-    const auto& writes = load_.writes();
+    const auto& writes = load_.requests();
     for (std::size_t i = 0; i < writes.size(); i += writes.size() / outcomes_checked + 1)
-      if (const OpenLoad::Write& write = writes[i]; write.is_done() || is_refused(write))
+      if (const OpenLoad::Request& write = writes[i]; write.is_done() || is_refused(write))
         check("outcomes", load_.exists(write) == write.is_done(), [&] {
           return fmt::format("{} was {}, and a read does not agree", write.key.key(),
                              write.is_done() ? "done" : "refused");
         });
   }
 
-  /// Makes the resource good for so many writes a second.
-  void limit_to(std::uint64_t capacity) {
-    const std::uint64_t bytes = load_.config().value_bytes + flow::write_overhead;
-    // A link carries the writes that one node coordinates, and two thirds of the atomic ones first go to their
-    // proposer.
-    shape_links(kind_ == Pressure::link ? capacity * bytes / replicas * (load_.config().atomic ? 4 : 3) / 3 : 0);
-    const auto units = [this] { return world_.host(0).loop_units(); };
-    const std::uint64_t before = units();
+  bool sends_only_digests(bool reads) {
+    const OpenLoad::Config& load = load_.config();
+    return kind_ == Pressure::link && reads && !load.atomic && load.shape != OpenLoad::Shape::scan;
+  }
+
+  /// Draws the kind of request, stores what it reads, and returns its description.
+  std::string draw_requests() {
+    using Shape = OpenLoad::Shape;
+    constexpr std::array names{"key", "overwrite", "lease", "batch", "collection", "scan", "Redis", "HTTP"};
+    Random& random = world_.random();
+    OpenLoad::Config& load = load_.config();
+    load.shape = random.chance(1, 4) ? Shape::key : static_cast<Shape>(random.below(names.size()));
+    if (load.shape == Shape::lease) load.shape = Shape::key;  // the other user has those
+    load.atomic = load.shape == Shape::key && random.chance(1, 2);
+    const bool reads = load.shape == Shape::scan || (load.shape != Shape::overwrite && random.chance(1, 2));
+    const bool is_page = load.shape == Shape::batch || load.shape == Shape::collection || load.shape == Shape::scan;
+    load.value_bytes = is_page || random.chance(1, 2) ? 256 : 4096U << random.below(reads ? 5 : 3);
+    if (sends_only_digests(reads)) load.value_bytes = 256;  // a link would be too narrow for any one large value
+    if (load.shape == Shape::redis) load.value_bytes = std::min<std::size_t>(load.value_bytes, 8192);
+    if (load.shape == Shape::http && load.value_bytes > 16'384) {
+      load.value_bytes = 72'000;  // HTTP streams this, and it is stored in five chunks
+      for (HostIndex host = 0; host < replicas; ++host)
+        world_.host(host).gateway()->chunk_bytes = world_.host(host).gateway()->inline_bytes_max = 16'384;
+    }
+    if (reads || load.shape == Shape::overwrite) {
+      load.keys = load.value_bytes > 4096 ? 301 : 1001;
+      const std::size_t writes = load.shape == Shape::batch ? load.keys / 8 + 1 : load.keys;
+      while (load_.requests().size() < writes) load_.offer(500, 1us);
+      load_.drain();
+    }
+    load.reads = reads;
+    return fmt::format("{}{} {} of {} bytes", load.atomic ? "atomic " : "",
+                       names.at(static_cast<std::size_t>(load.shape)), reads ? "reads" : "writes", load.value_bytes);
+  }
+
+  /// The most that any host has used so far.
+  struct Use {
+    std::uint64_t loop_units{}, written{}, reads{}, sent{};
+  };
+  Use use() {
+    Use use{.sent = world_.network().counts().bytes / (replicas * (replicas - 1))};
+    for (HostIndex host = 0; host < replicas; ++host) {
+      use.loop_units = std::max(use.loop_units, world_.host(host).loop_units());
+      use.written = std::max(use.written, world_.host(host).disk().counts().written);
+      use.reads = std::max(use.reads, world_.host(host).disk().counts().reads);
+    }
+    return use;
+  }
+
+  /// Measures what so many requests use, and makes the resource good for that in each second.
+  void limit_to(std::uint64_t capacity, bool is_cold) {
+    const Use before = use();
     load_.offer(capacity / 3, 3s);
-    const auto units_per_second = static_cast<Duration::rep>(units() - before);
+    load_.drain();
+    const Use after = use();
+    if (kind_ == Pressure::link) narrow_links(after.sent - before.sent);
     for (HostIndex host = 0; host < replicas; ++host) {
       DiskSpeed& speed = world_.host(host).disk().speed();
-      if (load_.config().reads)  // a plain read needs one row and a digest, an atomic one a majority's rows
-        speed.read_rate = capacity * (load_.config().atomic ? 2 : 1) / replicas;
+      if (kind_ == Pressure::cpu)
+        world_.host(host).limit_loop(Duration(1s) / static_cast<Duration::rep>(after.loop_units - before.loop_units));
+      else if (is_cold)
+        speed.read_rate = after.reads - before.reads;
       else if (kind_ == Pressure::disk)
-        speed.rate = capacity * bytes;
-      if (kind_ == Pressure::cpu) world_.host(host).limit_loop(Duration(1s) / units_per_second);
+        speed.rate = after.written - before.written;
     }
   }
 
   void overload() {
     Random& random = world_.random();
-    const std::uint64_t capacity =
-        kind_ == Pressure::cpu || load_.config().reads ? 600 + random.below(600) : 100 + random.below(150);
-    const std::uint64_t factor = std::array<std::uint64_t, 3>{2, 4, 10}.at(random.below(3));
-    if (kind_ != Pressure::cpu)
-      load_.config().value_bytes = (kind_ == Pressure::link ? 8192U : 4096U) << random.below(3);
-    load_.config().atomic = random.chance(1, 3);
-    limit_to(capacity);
+    lengthen_links();
+    const std::string requests = draw_requests();
+    const OpenLoad::Config& load = load_.config();
+    const bool is_cold = kind_ == Pressure::disk && (load.reads || load.shape == OpenLoad::Shape::overwrite);
+    const bool is_small = load.value_bytes < 4096 && load.shape != OpenLoad::Shape::batch &&
+                          !(load.reads && load.shape >= OpenLoad::Shape::collection);
+    std::uint64_t capacity = is_small || is_cold ? 600 + random.below(600) : 200 + random.below(200);
+    std::uint64_t factor = std::array<std::uint64_t, 3>{2, 4, 10}.at(random.below(3));
+    if (sends_only_digests(load.reads)) {  // for links of at least 25 kB/s
+      capacity *= 3;
+      factor = std::min<std::uint64_t>(factor, 4);
+    }
+    // The loop pays for each item that it refuses, here about a sixth of what a read costs.
+    if (kind_ == Pressure::cpu && load.shape == OpenLoad::Shape::batch) factor = std::min<std::uint64_t>(factor, 4);
+    limit_to(capacity, is_cold);
+    if (load.shape == OpenLoad::Shape::redis) load_.config().connections = in(300ms + 2 * round_trip_, capacity);
+
+    // Another user, or without logins another bucket.
+    const OpenLoad::Config quiet{.hosts = load.hosts, .value_bytes = 64, .timeout = load.timeout, .bucket = "quiet"};
+    std::array others{OpenLoad(world_, quiet), OpenLoad(world_, quiet)};
+    others[0].config().mixed = true;
+    others[1].config().shape = OpenLoad::Shape::lease;
+    for (OpenLoad& other : others) {
+      other.config().keys = 31;
+      other.config().user = result_.seed % 2;
+      other.offer_meanwhile(10, overload_length);
+    }
+
     const Instant from = world_.now() + overload_settled;
     load_.offer(factor * capacity, overload_length);
     const Instant to = world_.now();
     load_.offer(capacity / 3, recovery_max + 2s);
     load_.drain();
 
-    const auto done = static_cast<std::uint64_t>(std::ranges::count_if(load_.writes(), [&](const auto& write) {
-      return write.is_done() && *write.ended >= from && *write.ended < to &&
-             *write.ended <= write.began + load_.config().timeout;
+    const auto done = static_cast<std::uint64_t>(std::ranges::count_if(load_.requests(), [&](const auto& request) {
+      return request.is_done() && *request.ended >= from && *request.ended < to &&
+             *request.ended <= request.began + call_timeout + 4 * round_trip_;
     }));
-    std::string story = fmt::format(
-        "{} {} {} were done at {} times a capacity for {}", done, load_.config().atomic ? "atomic" : "plain",
-        load_.config().reads ? "reads" : fmt::format("writes of {} bytes", load_.config().value_bytes), factor,
-        in(to - from, capacity));
+    const std::string story =
+        fmt::format("{} {} were done at {} times a capacity for {}", done, requests, factor, in(to - from, capacity));
     result_.log += result_.log.empty() ? "" : story + "\n";
     check("goodput", 2 * done >= in(to - from, capacity), [&] { return story; });
+    if (load.shape == OpenLoad::Shape::redis) check_failures("waiting clients", {&load_, 1}, 2, story);
     check_in_time("recovery", to + recovery_max);
-    if (!load_.config().reads) check_outcomes();
+    check_failures("fair share", others, 10, story);
+    for (HostIndex host = 0; host < replicas; ++host)
+      check("no suspicion", world_.host(host).noticed(port::NoticeKind::member_suspected) == 0, [&] { return story; });
+    if (load.keys == SIZE_MAX && load.shape != OpenLoad::Shape::batch) check_outcomes();
+  }
+
+  /// Allows so many of a hundred requests to fail.
+  void check_failures(const std::string& rule, std::span<const OpenLoad> loads, std::size_t percent,
+                      const std::string& story) {
+    std::size_t sent = 0;
+    std::vector<std::string> failures;
+    for (const OpenLoad& load : loads) {
+      sent += load.requests().size();
+      for (const OpenLoad::Request& request : load.requests())
+        if (!request.is_done())
+          failures.push_back(fmt::format("at {} ms: {}", request.began.since_start / 1ms,
+                                         request.error ? request.error->message : "no answer"));
+    }
+    check(rule, 100 * failures.size() <= percent * sent, [&] {
+      return fmt::format("{}, and {} of {} requests fail, the first {}", story, failures.size(), sent,
+                         failures.front());
+    });
   }
 
   /// Returns the bytes of the values.
@@ -195,13 +286,14 @@ class PressureTrial {
     load_.config().value_bytes = (is_large ? 16'384U : 1024U) << world_.random().below(2);
     load_.offer(is_large ? 6'000'000 / load_.config().value_bytes : 500, 4s);
     load_.drain();
-    return load_.writes().size() * (load_.config().value_bytes + flow::write_overhead);
+    return load_.requests().size() * (load_.config().value_bytes + flow::write_overhead);
   }
 
   /// Narrows the links, and judges the work that `begin` starts, beside a few small writes.
   void move_in_bulk(std::uint64_t bytes, const auto& begin, const auto& has_ended) {
     const std::uint64_t rate = 250'000U << world_.random().below(4);
-    shape_links(rate);
+    lengthen_links();
+    narrow_links(rate);
     load_.config().value_bytes = 64;
     const Instant began = world_.now();
     const Duration allowed = 2 * time_at(rate, bytes) + 20s + 100 * round_trip_;
@@ -238,9 +330,9 @@ class PressureTrial {
     absent.kill();
     load_.config().hosts = {0, 1};
     const std::uint64_t bytes = fill();
-    const auto& writes = load_.writes();
+    const auto& writes = load_.requests();
     const auto ring = ring_of(world_).value();
-    const auto is_stored = [&](const OpenLoad::Write& write) {
+    const auto is_stored = [&](const OpenLoad::Request& write) {
       const auto row = absent.disk().look(storage::Get{ring.partition_of(write.key.token), write.key});
       return row && std::get<storage::GetAnswer>(*row).object.live();
     };
@@ -254,7 +346,7 @@ class PressureTrial {
   }
 
   void hang_replica() {
-    shape_links(0);
+    lengthen_links();
     load_.config().atomic = world_.random().chance(1, 3);
     load_.config().timeout = 2s + 6 * round_trip_;
     load_.config().mixed = true;

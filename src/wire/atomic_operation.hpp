@@ -61,6 +61,10 @@ struct AtomicOperation {
 
   bool removes() const { return kind == Kind::remove || (kind == Kind::copy && version_min == 0); }
   bool may_write() const { return kind != Kind::get && kind != Kind::query && kind != Kind::prepare; }
+  /// Returns whether it gives a small value of a known version a new lifetime, as the holder of a lock does.
+  bool renews_lease() const {
+    return (kind == Kind::put || kind == Kind::touch) && if_version > 0U && ttl_ms > 0U && value.size() <= 256;
+  }
   bool has_program() const { return kind == Kind::program || kind == Kind::query; }
 
   friend bool operator==(const AtomicOperation&, const AtomicOperation&) = default;

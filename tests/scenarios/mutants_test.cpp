@@ -10,7 +10,6 @@
 #include "histories/histories.hpp"
 #include "sim/apart.hpp"
 #include "sim/mutants.hpp"
-#include "support/known_fault.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -91,12 +90,8 @@ TEST_CASE("every other planted bug is caught by a history that leads up to it") 
 }
 
 TEST_CASE("small reads beyond the links' rate are refused early with any seed") {
-  bool all_refused = true;
-  for (std::uint64_t seed = 1; seed <= 12 && all_refused; ++seed) {
-    for (const Violation& violation : small_reads(seed)) {
-      CHECK_MESSAGE(violation.rule == "refusals", "seed " << seed << ": " << violation.what);
-      all_refused = false;
-    }
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    const std::vector<Violation> violations = small_reads(seed);
+    CHECK_MESSAGE(violations.empty(), "seed " << seed << ": " << (violations.empty() ? "" : violations.front().what));
   }
-  check_known_fault("small atomic reads on a full link time out instead of being refused", all_refused);
 }

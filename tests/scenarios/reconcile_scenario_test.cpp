@@ -80,7 +80,7 @@ TEST_CASE("reconcile: a cluster grows and shrinks again while writes overload it
     } while (reply.state != Fleet::State::reconciled && fleet.world.now() < began + 3min);
     REQUIRE_MESSAGE((reply.state == Fleet::State::reconciled), reply.message);
   }
-  CHECK_FALSE(std::ranges::all_of(load.writes(), &OpenLoad::Write::is_done));
+  CHECK_FALSE(std::ranges::all_of(load.requests(), &OpenLoad::Request::is_done));
 }
 
 TEST_CASE("reconcile: a node that restarted during a failed founding asks to join afterwards") {

@@ -21,7 +21,7 @@ subdir('python')
 
 # The smaller modules of the core share a program, because each would spend most of its compile time on the same headers.
 small_modules = {
-  'flow': ['gate', 'read_backlog'],
+  'flow': ['entry', 'gate', 'read_backlog'],
   'handoff': ['delivery', 'reception'],
   'links': ['choice', 'keepalive', 'links', 'packet_loss'],
   'port': ['asker'],

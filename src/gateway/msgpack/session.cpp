@@ -56,14 +56,17 @@ std::uint64_t msgid_of(BytesView beginning) {
   return reader.natural(integer_max);
 }
 
-/// Counts the wait behind the connection's earlier requests against the timeout. As at a flow::Gate, the work must keep
-/// half of its time. A wait below the period of the client's clock readings is not certain.
-Result<> deduct(Duration waited, std::optional<Duration>& timeout) {
+/// Counts the wait behind the connection's earlier requests against the timeout. The request keeps half of its time,
+/// since it may wait in the node too. A wait below the period of the client's clock readings is not certain.
+Result<> deduct(Duration waited, std::optional<Duration>& timeout, const Gateway& gateway) {
   constexpr Duration reading_period = 100ms;
   if (!timeout || waited <= reading_period) return {};
-  if (waited > *timeout / 2)
-    return std::unexpected(Error{ErrorCode::overloaded, "too many requests wait on this connection: try again",
+  if (waited > *timeout / 2) {
+    std::string cause = gateway.overload_message();
+    if (cause.empty()) cause = "too many requests wait on this connection: try again";
+    return std::unexpected(Error{ErrorCode::overloaded, std::move(cause),
                                  static_cast<std::uint32_t>(std::min<Duration>(waited / 2, 1s) / 1ms)});
+  }
   *timeout -= waited;
   return {};
 }
@@ -218,7 +221,7 @@ void Session::serve(std::uint64_t msgid, Arguments& arguments) {
     operation.options.delay_ms = delay / 1ms;
   }
   if (const Duration waited = clock_.on_request(method->writes(), now_); method->accesses_data())
-    if (const auto in_time = deduct(waited, operation.options.timeout); !in_time) {
+    if (const auto in_time = deduct(waited, operation.options.timeout, channel_.gateway()); !in_time) {
       ++channel_.gateway().shed;
       return respond(msgid, in_time.error());
     }

@@ -41,6 +41,8 @@ struct Gateway {
   std::function<Duration()> timeout = [] { return Duration(2s); };
   /// Returns the cluster's number of partitions, which never changes; 0 while the node is in no cluster.
   std::function<std::uint32_t()> partitions = [] { return 1U; };
+  /// Returns the message that names the resource of which the node is short, or an empty one.
+  std::function<std::string()> overload_message = [] { return std::string(); };
   /// Fails while the node's list of users is too old to serve them.
   std::function<Result<>()> check_users = [] { return Result<>(); };
   /// Is called at most once per second and connection.
@@ -52,11 +54,14 @@ struct Gateway {
   /// Simulations and tests set it, to check that a task answers as a single step does.
   bool ignores_one_step{};
 
+  /// How many more requests the node can begin soon. The driver renews it after each step of the node.
+  std::int64_t free_requests = INT64_MAX;
   Budget budget{};
   large::ActiveUploads uploads{};
   Access access{};
   UserLoads users{};
   wire::UnreferencedChunks unreferenced{};
+  std::uint32_t tasks_begun{};
   bool has_large_values{};  ///< an upload or a sweep has met one since the start
   std::uint64_t shed{};     ///< the requests refused for lack of memory, or after waiting on their connection
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/ensure.hpp"
+#include "base/hash.hpp"
 
 namespace starling::gateway {
 
@@ -61,6 +62,7 @@ Result<> UserShare::join(const Account& account) {
   const InFlight own = own_;
   leave();
   user_ = &user;
+  user_id_ = hash64(account.name) | 1;
   limited_ = !account.key_holder;
   ++user.second.connections;
   ++all_.connections_;

@@ -72,6 +72,8 @@ class UserShare {
   UserShare& operator=(const UserShare&) = delete;
 
   bool belongs_to(const Account& account) const { return user_ != nullptr && user_->first == account.name; }
+  /// Returns a hash of the user's name, or 0.
+  std::uint64_t user_id() const { return user_id_; }
   bool is_limited() const { return limited_; }
   /// Makes this a connection of the account. Fails, and changes nothing, if that has too many.
   Result<> join(const Account& account);
@@ -101,6 +103,7 @@ class UserShare {
 
   UserLoads& all_;
   User* user_{};
+  std::uint64_t user_id_{};
   bool limited_{};
   InFlight own_;
   Instant refused_at_;

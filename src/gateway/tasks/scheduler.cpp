@@ -51,7 +51,8 @@ void Scheduler::write(BytesView bytes, bool last) {
 void Scheduler::send(port::ClientRequest&& request, Task::Step&& step) {
   const Charge charge = step.charge;
   waiting_ += step.purpose == Purpose::wait;
-  requests_.emplace_back(steps_.emplace(std::move(step)), std::move(request));
+  const port::Priority priority{guard_.share().user_id(), step.task->number_, step.task->steps_done_};
+  requests_.emplace_back(steps_.emplace(std::move(step)), std::move(request), priority);
   hold(charge);
 }
 
@@ -114,6 +115,7 @@ void Scheduler::hold(const Charge& charge) {
   hold(charge.bytes);
   reads_ += charge.reads;
   gateway_.budget.reads += charge.reads;
+  --gateway_.free_requests;
   update_share();
 }
 

@@ -10,6 +10,7 @@
 #include "gateway/guard/guard.hpp"
 #include "gateway/state/gateway.hpp"
 #include "gateway/tasks/task.hpp"
+#include "port/event.hpp"
 
 namespace starling::gateway {
 
@@ -21,6 +22,8 @@ struct ChannelLimits {
   std::size_t output_pause_bytes = 1024 * 1024;
   /// Unread and gathered output beyond which reads fail with OVERLOADED.
   std::size_t output_bytes_max = 64 * 1024 * 1024;
+  /// Further operations also wait while the node has enough. For clients that neither state timeouts nor retry.
+  bool follows_node{};
 };
 
 /// The protocol's side of a channel. Its functions may be called from within any call of the channel.
@@ -44,6 +47,7 @@ class Receiver {
 struct Asked {
   std::uint64_t id{};
   port::ClientRequest request;
+  port::Priority priority{};
 };
 
 /// The part of a Channel that runs its operations: queues their core requests, routes the replies, charges the budget,
@@ -70,7 +74,7 @@ class Scheduler {
   /// Returns whether the connection's window allows another operation; with `half`, whether half of it is free.
   bool has_capacity(bool half = false) const {
     return in_flight() < limits_.in_flight_pause / (half ? 2 : 1) && held_ < limits_.in_flight_pause_bytes &&
-           may_read() && !guard_.share().is_paced();
+           may_read() && !guard_.share().is_paced() && (!limits_.follows_node || gateway_.free_requests > 0);
   }
   /// Returns the number of requests that count against the window. Those of Purpose::wait do not.
   std::size_t in_flight() const { return active() + blocked_.size(); }
@@ -117,7 +121,8 @@ class Scheduler {
   /// Sends the only request of an admitted operation, and returns the call that its result will have.
   Call& send_single(const Operation& operation, std::uint64_t tag, auto&& request, std::size_t from_client) {
     const std::uint64_t id = singles_.emplace(operation, tag);
-    const Asked& asked = requests_.emplace_back(id | single_bit, std::forward<decltype(request)>(request));
+    const Asked& asked = requests_.emplace_back(id | single_bit, std::forward<decltype(request)>(request),
+                                                port::Priority{guard_.share().user_id()});
     Single& single = *singles_.find(id);
     single.charge = gateway_.budget.note_request(asked.request, payload_of(asked.request), from_client);
     hold(single.charge);

@@ -89,6 +89,7 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
   if (finished_) return end_if_idle();
   if (step.stage != stage_) return;
   gateway().budget.note_reply(step.charge, reply);
+  steps_done_ += std::holds_alternative<port::Failure>(reply) ? 0 : 1;
   if (auto* failure = std::get_if<port::Failure>(&reply)) {
     ErrorCode& code = failure->error.code;
     if (const auto retry = std::move(step.retry);

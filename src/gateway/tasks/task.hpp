@@ -119,6 +119,8 @@ class Task {
   std::vector<std::unique_ptr<State>> states_;
   std::size_t held_{};
   std::size_t steps_{};  ///< in flight
+  std::uint32_t steps_done_{};
+  std::uint32_t number_ = ++gateway().tasks_begun;
   Bytes body_;
   std::size_t body_taken_{};
   std::size_t body_wanted_ = 1;

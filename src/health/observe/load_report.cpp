@@ -30,7 +30,7 @@ std::string limit_in_words(const flow::Control::Overload& overload, const member
     case flow::Resource::key: return "the write rate of one atomic key";
     case flow::Resource::replica: break;
   }
-  return "the disk of " + peer();
+  return overload.peer ? "the disk of " + peer() : "its replicas";
 }
 
 std::uint64_t ms_of(Duration duration) { return static_cast<std::uint64_t>(duration / 1ms); }

@@ -12,8 +12,9 @@ void EventSink::on_stored(port::Ticket ticket, Result<storage::Answer>&& answer)
   handle(port::StorageAnswered{ticket, std::move(answer)});
 }
 
-void EventSink::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall) {
-  handle(port::ClientAsked{token, std::move(request), wall});
+void EventSink::on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall,
+                         port::Priority priority) {
+  handle(port::ClientAsked{token, std::move(request), wall, priority});
 }
 
 }  // namespace starling::runtime

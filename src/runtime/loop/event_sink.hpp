@@ -13,7 +13,7 @@ class EventSink {
   // The events of every get and put: the same as handle(), but a sink may make them in their place.
   virtual void on_message(NodeId from, wire::Message&& message);
   virtual void on_stored(port::Ticket ticket, Result<storage::Answer>&& answer);
-  virtual void on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall);
+  virtual void on_asked(port::ClientToken token, port::ClientRequest&& request, WallTime wall, port::Priority priority);
 };
 
 }  // namespace starling::runtime

@@ -157,7 +157,7 @@ void ClientConnection::on_bytes(BytesView bytes) {
 }
 
 void ClientConnection::ask(std::vector<gateway::Conversation::Asked>& asked) {
-  for (gateway::Conversation::Asked& one : asked) owner_.on_asked(*this, one.id, std::move(one.request));
+  for (gateway::Conversation::Asked& one : asked) owner_.on_asked(*this, std::move(one));
   asked.clear();
 }
 

@@ -15,7 +15,7 @@ class ClientConnection;
 class ClientConnectionOwner {
  public:
   virtual ~ClientConnectionOwner() = default;
-  virtual void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) = 0;
+  virtual void on_asked(ClientConnection& connection, gateway::Asked&& asked) = 0;
   virtual void on_gone(ClientConnection& connection, std::string_view why) = 0;
   /// Returns the context for a client that begins TLS; none on an open node.
   virtual std::optional<security::TlsContext> tls_context() const = 0;

@@ -105,7 +105,8 @@ void Clients::cut_off(ClientConnection& connection, std::string_view why) {
   connections_.erase(connection.number());
 }
 
-void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) {
+void Clients::on_asked(ClientConnection& connection, gateway::Asked&& asked) {
+  auto& [id, request, priority] = asked;
   const RequestMetrics::Kind kind = RequestMetrics::kind_of(request);
   const bool watch = RequestMetrics::is_watch(kind);
   if ((watch ? watches() : in_flight()) >= limits_.in_flight_max) {
@@ -116,7 +117,7 @@ void Clients::on_asked(ClientConnection& connection, std::uint64_t id, port::Cli
   }
   watches_ += watch;
   const port::ClientToken token{asked_.insert({connection.number(), id, kind, loop_.lately()})};
-  sink_.on_asked(token, std::move(request), loop_.wall_lately());
+  sink_.on_asked(token, std::move(request), loop_.wall_lately(), priority);
 }
 
 void Clients::on_gone(ClientConnection& connection, std::string_view) {

@@ -83,7 +83,7 @@ class Clients final : public ClientConnectionOwner {
     Instant since;
   };
 
-  void on_asked(ClientConnection& connection, std::uint64_t id, port::ClientRequest&& request) override;
+  void on_asked(ClientConnection& connection, gateway::Asked&& asked) override;
   void on_gone(ClientConnection& connection, std::string_view why) override;
   std::optional<security::TlsContext> tls_context() const override { return credentials_.for_clients(); }
   void on_tls_refused(ClientConnection& connection, std::string_view why) override;

@@ -38,10 +38,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
       session_.wrote(session_.unread_bytes());
     } while (session_.wants_input() && session_.mid_message());
     for (gateway::Asked& one : asked)
-      host_.ask(std::move(one.request),
-                [self = shared_from_this(), id = one.id](std::optional<port::ClientReply> reply) {
-                  self->on_reply(id, std::move(reply));
-                });
+      host_.ask(
+          std::move(one.request),
+          [self = shared_from_this(), id = one.id](std::optional<port::ClientReply> reply) {
+            self->on_reply(id, std::move(reply));
+          },
+          one.priority);
     if (!session_.closing()) return;
     const std::size_t body_at = output_.find("\r\n\r\n") + 4;
     close({std::stoi(output_.substr(output_.find(' '), 4)), output_.substr(0, body_at), output_.substr(body_at)});

@@ -57,14 +57,17 @@ class RedisConnection : public std::enable_shared_from_this<RedisConnection> {
 
   void feed(BytesView bytes) {
     std::vector<gateway::Asked> asked;
+    gateway_.free_requests = host_.free_requests();
     session_->feed(bytes, asked);
     while (session_->wants_input() && session_->mid_message() && asked.empty() && !session_->has_output())
       session_->feed({}, asked);
     for (gateway::Asked& one : asked)
-      host_.ask(std::move(one.request),
-                [self = shared_from_this(), id = one.id](std::optional<port::ClientReply> reply) {
-                  self->on_reply(id, std::move(reply));
-                });
+      host_.ask(
+          std::move(one.request),
+          [self = shared_from_this(), id = one.id](std::optional<port::ClientReply> reply) {
+            self->on_reply(id, std::move(reply));
+          },
+          one.priority);
     if (session_->has_output()) host_.agenda().after(50us, [self = shared_from_this()] { self->read(); });
   }
 
@@ -91,7 +94,7 @@ class RedisConnection : public std::enable_shared_from_this<RedisConnection> {
   Host& host_;
   gateway::Gateway gateway_;
   gateway::redis::Server server_;
-  std::unique_ptr<gateway::Conversation> session_ = gateway::redis::make_session(server_);
+  std::unique_ptr<gateway::Conversation> session_ = gateway::redis::make_session(server_, {.follows_node = true});
   std::size_t awaited_;
   std::vector<RedisReply> replies_;
   std::function<void(std::vector<RedisReply>)> done_;

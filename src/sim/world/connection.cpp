@@ -57,10 +57,12 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
     std::vector<gateway::Asked> asked;
     channel_.poll(asked);
     for (gateway::Asked& one : asked)
-      host_.ask(std::move(one.request),
-                [self = shared_from_this(), id = one.id](std::optional<port::ClientReply> reply) {
-                  self->on_reply(id, std::move(reply));
-                });
+      host_.ask(
+          std::move(one.request),
+          [self = shared_from_this(), id = one.id](std::optional<port::ClientReply> reply) {
+            self->on_reply(id, std::move(reply));
+          },
+          one.priority);
   }
 
   void on_reply(std::uint64_t id, std::optional<port::ClientReply> reply) {

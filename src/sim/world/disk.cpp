@@ -62,6 +62,7 @@ void Disk::submit(port::Ticket ticket, storage::Command command) {
     if (read) answer({ticket}, {*std::move(read)});
     return;
   }
+  counts_.written += flow::work_of(command);
   waiting_tickets_.push_back(ticket);
   waiting_.push_back(std::move(command));
   resume();
@@ -167,7 +168,10 @@ void Disk::write_and_tell() {
 void Disk::answer(std::vector<port::Ticket> tickets, std::vector<Result<storage::Answer>> answers) {
   agenda_.after(hop, [this, life = life_, tickets = std::move(tickets), answers = std::move(answers)]() mutable {
     for (std::size_t i = 0; i < tickets.size() && life == life_; ++i) {
-      if (speed_.read_rate == 0 || !answers[i] || !std::holds_alternative<storage::GetAnswer>(*answers[i])) {
+      const bool is_read = answers[i] && (std::holds_alternative<storage::GetAnswer>(*answers[i]) ||
+                                          std::holds_alternative<storage::ScanAnswer>(*answers[i]));
+      counts_.reads += is_read ? 1 : 0;
+      if (speed_.read_rate == 0 || !is_read) {
         on_answered(tickets[i], std::move(answers[i]));
         continue;
       }

@@ -22,7 +22,7 @@ struct DiskSpeed {
   std::uint32_t slow_per_mille = 0;  ///< some commits take much longer
   Duration slow_max = 300ms;
   std::uint64_t rate = 0;  ///< bytes per second, as flow::work_of() counts them; 0: unlimited
-  std::uint64_t read_rate = 0;  ///< rows per second, as if none were cached; 0: unlimited
+  std::uint64_t read_rate = 0;  ///< rows or pages per second, as if none were cached; 0: unlimited
 
   friend bool operator==(const DiskSpeed&, const DiskSpeed&) = default;
 };
@@ -104,6 +104,12 @@ class Disk {
   /// Returns how long the work that has not begun will take at the disk's rate.
   Duration backlog() const { return std::max(time_to_write(waiting_), reading_until_ - agenda_.now()); }
   DiskSpeed& speed() { return speed_; }
+  /// The work so far, in the units of DiskSpeed.
+  struct Counts {
+    std::uint64_t written{};
+    std::uint64_t reads{};
+  };
+  const Counts& counts() const { return counts_; }
 
   Answered on_answered;
   /// Follows the answers that come together.
@@ -161,6 +167,7 @@ class Disk {
   bool restored_{};
   bool has_small_change_cache_{};
   bool may_be_damaged_{};
+  Counts counts_;
   Instant reading_until_;  ///< see DiskSpeed::read_rate
   Instant worked_at_;
   bool idle_awaited_{};

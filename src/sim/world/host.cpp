@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "flow/demand.hpp"
+#include "flow/work.hpp"
 
 namespace starling::sim {
 
@@ -141,12 +143,12 @@ void Host::thaw() {
   step_all(std::exchange(kept_, {}));
 }
 
-void Host::ask(port::ClientRequest request, Answered answered) {
+void Host::ask(port::ClientRequest request, Answered answered, port::Priority priority) {
   if (!up()) return agenda_.after(100us, [answered = std::move(answered)] { answered(std::nullopt); });
   const port::ClientToken token{++last_token_};
   const Duration may_wait = std::holds_alternative<port::SiteRequest>(request) ? 30s : 0s;
   asked_.emplace(token, Asked{std::move(answered), agenda_.now() + may_wait});
-  receive(port::ClientAsked{token, std::move(request), clock_.wall()});
+  receive(port::ClientAsked{token, std::move(request), clock_.wall(), priority});
 }
 
 std::size_t Host::owes() const {
@@ -208,9 +210,11 @@ void Host::step_recorded(std::span<port::Event> events) {
   node_->set_wall_time(clock_.wall());
   node_->step(events, clock_.now(), out);
   loop_units_ += events.size();
-  for (const auto& effect : out.effects())
-    if (std::holds_alternative<port::SendMessage>(effect) || std::holds_alternative<port::Store>(effect))
-      loop_units_ += 4;
+  for (const auto& effect : out.effects()) {
+    if (const auto* send = std::get_if<port::SendMessage>(&effect)) loop_units_ += 4 + flow::work_of(send->message) / 1024;
+    if (const auto* answer = std::get_if<port::AnswerClient>(&effect)) loop_units_ += flow::cost_of(answer->reply) / 1024;
+    if (std::holds_alternative<port::Store>(effect)) loop_units_ += 4;
+  }
   carry_out(out);
 }
 

@@ -37,8 +37,8 @@ class Host final : public Endpoint {
   /// SIGSTOP and SIGCONT: all that arrives meanwhile arrives afterwards.
   void freeze() { frozen_ = true; }
   void thaw();
-  /// Gives the event loop a rate: events then queue while it is busy. A step takes one unit of time, and four more for
-  /// each message or command that it sends.
+  /// Gives the event loop a rate: events then queue while it is busy. A step takes one unit of time, four more for
+  /// each message or command that it sends, and one for each kilobyte or eight rows that it passes on.
   void limit_loop(Duration unit) { loop_unit_ = unit; }
   std::uint64_t loop_units() const { return loop_units_; }
   /// Returns how long the next event has waited.
@@ -70,7 +70,8 @@ class Host final : public Endpoint {
   void resolve_seeds(const std::vector<Address>& seeds);
 
   /// Answered with nothing if the process is not there, or dies before it answers.
-  void ask(port::ClientRequest request, Answered answered);
+  void ask(port::ClientRequest request, Answered answered, port::Priority priority = {});
+  std::int64_t free_requests() const { return node_ ? node_->free_requests() : 0; }
 
   /// How many clients wait for an answer. Other sites always have a poll under way, which counts only once it is overdue.
   std::size_t owes() const;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "base/ensure.hpp"
 #include "base/transfer_time.hpp"
@@ -46,7 +47,7 @@ struct Overloaded {
 
   /// Offers ten times the capacity. Half of the capacity must succeed, nearly all other requests must be refused as
   /// overloaded, and all must succeed again 5 s after the load has fallen.
-  void check_with_capacity(std::uint64_t capacity, Verdict& verdict) {
+  void check_with_capacity(std::uint64_t capacity, Verdict& verdict, std::uint64_t done_per_timeout = 4) {
     constexpr std::uint64_t seconds = 8;
     load.offer(capacity / 3, 3s);
     load.offer(10 * capacity, 6s);
@@ -56,7 +57,7 @@ struct Overloaded {
     load.offer(capacity / 3, 7s);
     load.drain();
     std::uint64_t done = 0, timed_out = 0, failed_later = 0;
-    for (const OpenLoad::Write& request : load.writes()) {
+    for (const OpenLoad::Request& request : load.requests()) {
       if (request.began >= to + 5s && !request.is_done()) ++failed_later;
       if (request.began < from || request.began >= to) continue;
       if (request.is_done()) ++done;
@@ -65,7 +66,7 @@ struct Overloaded {
     const std::string outcome = fmt::format("{} of {} succeed, {} time out, and {} fail after the overload", done,
                                             capacity * seconds, timed_out, failed_later);
     if (done < capacity * seconds / 2 || failed_later != 0) verdict.report("goodput", 0, outcome);
-    if (timed_out > done / 4) verdict.report("refusals", 0, outcome);
+    if (timed_out > done / done_per_timeout) verdict.report("refusals", 0, outcome);
   }
 
   World world;
@@ -95,7 +96,7 @@ std::vector<Violation> large_atomic_replies() {
   Verdict verdict;
   Overloaded cluster({.value_bytes = 16'000, .atomic = true, .keys = 301});
   cluster.read_over_links(160'000);
-  cluster.check_with_capacity(90, verdict);  // six links carry ten values each, and a third of the reads needs none
+  cluster.check_with_capacity(90, verdict, 10);  // six links carry ten values each, and a third of the reads needs none
   return verdict.take();
 }
 
@@ -114,6 +115,18 @@ std::vector<Violation> reads_on_slow_cpus() {
   return verdict.take();
 }
 
+/// Gossip and health checks wait in the same loop.
+std::vector<Violation> writes_on_a_slow_cpu() {
+  World world({.seed = 1, .hosts = 1, .engine = EngineKind::memory, .node = {}});
+  world.start_all();
+  ensure(world.found(), "the cluster is founded");
+  world.host(0).limit_loop(100us);
+  OpenLoad load(world, {.hosts = {0}, .value_bytes = 256, .timeout = 2s});
+  load.offer(3000, 6s);
+  if (world.host(0).loop_backlog() < 60ms) return {};
+  return {{"bounded queues", fmt::format("the loop is {} ms late", world.host(0).loop_backlog() / 1ms)}};
+}
+
 /// Writes one atomic value through each node, where a link or a disk takes two seconds for it.
 std::vector<Violation> slow_atomic_rounds() {
   constexpr std::uint64_t bytes = 1'000'000, copies = 3;  // to the proposer and to two acceptors
@@ -127,7 +140,7 @@ std::vector<Violation> slow_atomic_rounds() {
       cluster.load.offer(1, 1us);
       cluster.world.run_for(30s);
       const std::uint64_t sent = cluster.world.network().counts().bytes;
-      if (!cluster.load.writes().front().is_done() || sent > 2 * copies * bytes)
+      if (!cluster.load.requests().front().is_done() || sent > 2 * copies * bytes)
         verdict.report("bulk", 0, fmt::format("a write through n{} has failed or sent {} bytes", host, sent));
     }
   // This link is slower than a round's timeout allows for, so only its backlog shows that the value is on its way.
@@ -137,7 +150,8 @@ std::vector<Violation> slow_atomic_rounds() {
   cluster.load.config().timeout = 30s;
   cluster.load.offer(1, 1us);
   cluster.world.run_for(30s);
-  if (!cluster.load.writes().front().is_done() || cluster.world.host(1).noticed(port::NoticeKind::atomic_proposed) != 1)
+  if (!cluster.load.requests().front().is_done() ||
+      cluster.world.host(1).noticed(port::NoticeKind::atomic_proposed) != 1)
     verdict.report("bulk", 0, "a write over a very narrow link has failed, or was proposed again");
   return verdict.take();
 }
@@ -154,9 +168,52 @@ std::vector<Violation> atomic_values_on_slow_disks() {
         cluster.load.config().timeout = 1ms * (2500 * bytes / rate);
         cluster.load.offer(1, 1us);
         cluster.world.run_for(40s);
-        if (!cluster.load.writes().front().is_done())
+        if (!cluster.load.requests().front().is_done())
           verdict.report("bulk", 0, fmt::format("{} bytes at {} bytes/s through n{} have failed", bytes, rate, host));
       }
+  return verdict.take();
+}
+
+/// Floods the disks with large atomic writes. Returns what a small load beside them suffers.
+std::vector<Violation> beside_a_flood(OpenLoad::Config small) {
+  Overloaded cluster({.value_bytes = 16'000, .atomic = true});
+  cluster.limit_disks(2'000'000);
+  small.hosts = {0, 1, 2};
+  small.value_bytes = 32;
+  small.timeout = 1350ms;
+  small.keys = 31;
+  OpenLoad other(cluster.world, small);
+  other.offer(31, 2s);
+  other.offer_meanwhile(20, 8s);
+  cluster.load.offer(1200, 8s);
+  other.drain();
+  const auto failed = std::ranges::count(other.requests(), false, &OpenLoad::Request::is_done);
+  const auto slow = std::ranges::count_if(other.requests(), [](const auto& one) { return one.ended > one.began + 1s; });
+  if (failed + slow == 0) return {};
+  return {{"fair share", fmt::format("{} small requests fail, and {} take a second", failed, slow)}};
+}
+
+/// Downloads values of eight chunks, ten times as many as the disks can read.
+std::vector<Violation> downloads_of_cold_chunks() {
+  Verdict verdict;
+  Overloaded cluster({.value_bytes = 72'000, .shape = OpenLoad::Shape::http, .keys = 31});
+  for (const HostIndex host : {0U, 1U, 2U}) {
+    cluster.world.host(host).gateway()->chunk_bytes = 8000;
+    cluster.world.host(host).gateway()->inline_bytes_max = 9000;
+  }
+  while (cluster.load.requests().size() < 31) cluster.load.offer(15, 1us);
+  cluster.load.drain();
+  cluster.load.config().reads = true;
+  for (const HostIndex host : {0U, 1U, 2U}) cluster.world.host(host).disk().speed().read_rate = 900;
+  const std::size_t first = cluster.load.requests().size();
+  cluster.load.offer(1200, 12s);
+  cluster.load.drain();
+  std::size_t done = 0, cut_short = 0;
+  for (const OpenLoad::Request& request : cluster.load.requests() | std::views::drop(first)) {
+    done += request.is_done() ? 1 : 0;
+    cut_short += request.error && request.error->message.contains("cut short") ? 1 : 0;
+  }
+  if (cut_short > done / 20) verdict.report("goodput", 0, fmt::format("{} are done, {} cut short", done, cut_short));
   return verdict.take();
 }
 
@@ -173,14 +230,19 @@ std::vector<Violation> pressure_seeds() {
 constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::disk_not_limited, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
-    {Bug::loop_not_limited, "goodput", "reads exceed the event loops' rate", reads_on_slow_cpus},
-    {Bug::reads_not_limited, "goodput", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
+    {Bug::requests_not_limited, "goodput", "reads exceed the event loops' rate", reads_on_slow_cpus},
+    {Bug::tenants_share_queue, "fair share", "another user floods", [] { return beside_a_flood({.user = 7}); }},
+    {Bug::renewal_waits, "fair share", "a lock's holder floods",
+     [] { return beside_a_flood({.shape = OpenLoad::Shape::lease}); }},
+    {Bug::later_step_waits, "goodput", "downloads exceed the disks' rate", downloads_of_cold_chunks},
+    {Bug::loop_not_limited, "bounded queues", "writes exceed a lone node's rate", writes_on_a_slow_cpu},
+    {Bug::reads_not_limited, "fair share", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::page_asked_twice, "bulk", "a node joins over a narrow link", pressure_seeds<Pressure::join>},
     {Bug::hung_replica_awaited, "availability", "a replica hangs", pressure_seeds<Pressure::hung_replica>},
     {Bug::hot_key_not_limited, "goodput", "receipts make each round of a hot key slower", hot_atomic_keys},
     {Bug::slow_disk_called_hung, "refusals", "a disk takes 250 ms for each value", large_values_on_slow_disks},
-    {Bug::replies_not_limited, "goodput", "large replies exceed the links' rate", large_atomic_replies},
+    {Bug::replies_not_limited, "refusals", "large replies exceed the links' rate", large_atomic_replies},
     {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", [] { return small_reads(10); }},
     {Bug::round_sent_twice, "bulk", "a link takes seconds for one atomic value", slow_atomic_rounds},
     {Bug::large_round_restarted, "bulk", "a disk takes up to 15 s for one atomic value", atomic_values_on_slow_disks},

@@ -59,7 +59,9 @@ TEST_CASE("short bursts on a long link that is mostly idle do not shrink the win
 
 struct FullGate {
   FullGate() { gate.window.reserve(limits.initial); }
-  void hold(std::uint64_t work, Instant deadline) { gate.hold_request({work, nullptr}, {}, deadline, {}); }
+  void hold(std::uint64_t work, Instant deadline, Instant arrived = {}) {
+    gate.hold_request({work, nullptr, {}, arrived, deadline});
+  }
 
   Gate gate{Resource::disk, limits};
 };
@@ -81,13 +83,23 @@ TEST_CASE_FIXTURE(FullGate, "a large write may wait although small ones have sug
   CHECK(gate.take_late(Instant{5s}).empty());
 }
 
-TEST_CASE_FIXTURE(FullGate, "replication goes first, then requests by their deadlines") {
-  hold(3, Instant{9s});
-  hold(2, Instant{2s});
+TEST_CASE_FIXTURE(FullGate, "replication goes first, then requests as they have arrived, and large ones later") {
+  hold(9000, Instant{2s});
+  hold(3, Instant{2s}, Instant{20ms});
+  hold(2, Instant{9s}, Instant{10ms});
   CHECK_FALSE(gate.take_next({}));
   gate.hold_replication({1, nullptr}, Instant{20s});
   gate.window.release(limits.initial);
-  for (const std::uint64_t work : {1U, 2U, 3U}) CHECK(gate.take_next({}).value().work == work);
+  for (const std::uint64_t work : {1U, 2U, 3U, 9000U}) CHECK(gate.take_next(Instant{30ms}).value().work == work);
+}
+
+TEST_CASE_FIXTURE(FullGate, "a stream of replication does not starve a request") {
+  hold(2, Instant{2s});
+  gate.hold_replication({1, nullptr}, Instant{20s});
+  gate.window.release(limits.initial);
+  CHECK(gate.take_next(Instant{200ms}).value().work == 2);
+  CHECK(gate.admits_request(Instant{200ms}));
+  CHECK(gate.take_next(Instant{200ms}).value().work == 1);
 }
 
 TEST_CASE_FIXTURE(FullGate, "background work gets a bounded share of a gate at which requests wait") {
@@ -99,7 +111,7 @@ TEST_CASE_FIXTURE(FullGate, "background work gets a bounded share of a gate at w
 
 TEST_CASE("background work gets a bounded share of a link while writes wait for its replica") {
   Peer peer;
-  peer.replica.hold_request({1, nullptr}, {}, Instant{2s}, {});
+  peer.replica.hold_request({1, nullptr, {}, {}, Instant{2s}});
   while (peer.link.admit_background(1024, {})) peer.link.window.on_sent(1024);
   CHECK(peer.link.window.in_flight() == Peer::limits.initial / 8);
 }

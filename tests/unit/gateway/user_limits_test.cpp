@@ -69,6 +69,19 @@ TEST_CASE("a user's requests are paced at half of the limit and refused at the l
   CHECK(crowd.serve(small_put()).contains("siblings"));
 }
 
+TEST_CASE("the core learns which requests are of one user") {
+  Crowd crowd;
+  const auto user_of = [&](const char* token) {
+    crowd.become(token);
+    crowd.send_puts(1);
+    return crowd.asked.back().priority.user;
+  };
+  const std::uint64_t writer = user_of("stl_writer");
+  CHECK(writer != 0);
+  CHECK(user_of("stl_write_all") != writer);
+  CHECK(user_of("stl_writer") == writer);
+}
+
 TEST_CASE("pipelines and batches give way only while another user is active") {
   Crowd crowd;
   crowd.send_puts(64);

@@ -16,7 +16,7 @@ struct Pipelines {
     Bytes text;
     for (from.write(lines + '\n'); !from.asked.empty(); from.write({})) {
       if (!text.empty()) text += ' ';
-      for (const auto& [id, request] : std::exchange(from.asked, {})) {
+      for (const auto& [id, request, priority] : std::exchange(from.asked, {})) {
         const auto& atomic = std::get<port::AtomicRequest>(request);
         text += atomic.operation.has_program() ? Bytes(atomic.key.key()) : fmt::format("[{}]", atomic.key.key());
         from.session->reply(id, node.answer(request));
@@ -56,6 +56,14 @@ TEST_CASE_FIXTURE(Pipelines, "by default only reads and first phases overlap") {
   node.set_upgraded(false);
   ordered.write("GET a\nGET b\nGET c\n");
   CHECK(ordered.asked.size() == 1);
+}
+
+TEST_CASE_FIXTURE(Pipelines, "while the node has enough, a pipeline sends one command at a time") {
+  FakeClient paced{node, {}, {.follows_node = true}};
+  node.gateway.free_requests = 2;
+  paced.write("GET a\nGET b\nGET c\nGET d\nGET e\n");
+  CHECK(paced.asked.size() == 2);
+  CHECK(paced.read() == "$-1\r\n$-1\r\n$-1\r\n$-1\r\n$-1\r\n");
 }
 
 TEST_CASE_FIXTURE(Pipelines, "overlapping reads never show a flag without its data") {

@@ -1,13 +1,13 @@
 #include <doctest/doctest.h>
 
-#include "atomic/table.hpp"
+#include "base/id_table.hpp"
 #include "base/ids.hpp"
 
-namespace starling::atomic::test {
+namespace starling::test {
 namespace {
 
 TEST_CASE("a table keeps its items in place and in order, also those that share an id") {
-  Table<Token, unsigned> table;
+  IdTable<Token, unsigned> table;
   std::vector<const unsigned*> expected;
   for (unsigned item = 0; item < 300; ++item) {
     expected.push_back(&table.emplace(Token{item / 2}, item));
@@ -27,4 +27,4 @@ TEST_CASE("a table keeps its items in place and in order, also those that share 
 }
 
 }  // namespace
-}  // namespace starling::atomic::test
+}  // namespace starling::test

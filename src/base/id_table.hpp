@@ -8,18 +8,18 @@
 
 #include "base/ensure.hpp"
 
-namespace starling::atomic {
+namespace starling {
 
 /// A hash multimap that reuses its nodes. An item never moves, and items are visited in the order of their arrival.
 ///
 /// A SlotTable finds only by numbers that it has issued. The ids here are given: the token of a key, or a request id
 /// that several roles share.
 template <class Id, class T>
-class Table {
+class IdTable {
  public:
-  Table() = default;
-  Table(const Table&) = delete;
-  Table& operator=(const Table&) = delete;
+  IdTable() = default;
+  IdTable(const IdTable&) = delete;
+  IdTable& operator=(const IdTable&) = delete;
 
   /// Adds an item, also if another has the same id.
   template <class... Arguments>
@@ -99,4 +99,4 @@ class Table {
   std::size_t size_{};
 };
 
-}  // namespace starling::atomic
+}  // namespace starling

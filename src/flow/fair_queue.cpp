@@ -1,0 +1,48 @@
+#include "flow/fair_queue.hpp"
+
+#include <algorithm>
+
+#include "base/planted.hpp"
+
+namespace starling::flow {
+
+FairQueue::Tenant& FairQueue::tenant(std::uint64_t id) {
+  if (planted(Bug::tenants_share_queue)) id = 0;
+  if (const auto known = tenants_.find(id); known != tenants_.end()) return known->second;
+  if (tenants_.size() >= tenants_max_) {
+    std::erase_if(tenants_, [](const auto& one) { return one.second.load_ == 0 && one.second.waiting_.empty(); });
+    tenants_max_ = std::max(tenants_max_, 2 * tenants_.size());
+  }
+  return tenants_[id];
+}
+
+void FairQueue::reorder(Tenant& tenant, std::uint64_t load) {
+  auto entry = order_.extract({tenant.load_, tenant.turn_});
+  entry.key() = {tenant.load_ = load, tenant.turn_ = ++last_turn_};
+  order_.insert(std::move(entry));
+}
+
+bool FairQueue::has_space_for(const Tenant& tenant) const {
+  constexpr std::size_t requests_max = 32'768;  // their values are charged to the gateway's budget
+  return size_ < requests_max || tenant.waiting_.size() * order_.size() < requests_max;
+}
+
+void FairQueue::push(Tenant& tenant, Request&& request) {
+  if (tenant.waiting_.empty()) order_.emplace(std::pair(tenant.load_, tenant.turn_ = ++last_turn_), &tenant);
+  const std::int64_t steps = planted(Bug::later_step_waits) ? 0 : request.asked.priority.steps_done;
+  const Duration timeout = request.demand.timeout;
+  const Instant rank = request.arrived + timeout - timeout / (steps + 1) * steps / 2;
+  tenant.waiting_.emplace_hint(tenant.waiting_.end(), rank, std::move(request));
+  ++size_;
+}
+
+FairQueue::Request FairQueue::pop() {
+  auto& waiting = next_tenant().waiting_;
+  Request request = std::move(waiting.extract(waiting.begin()).mapped());
+  next_tenant().last_operation_ = request.asked.priority.operation;
+  if (waiting.empty()) order_.erase(order_.begin());
+  --size_;
+  return request;
+}
+
+}  // namespace starling::flow
