@@ -62,7 +62,7 @@ FLAGS = {
     **dict.fromkeys(MEASURING, OF_EVERY_RUN | {"secured", *MEASURING_DEFAULTS}),
     **dict.fromkeys(EXPIRING, OF_EVERY_RUN - {"seed"} | {"bytes", "node"}),
     "collection": {"keys", "bytes", "node", "dir", "keep"},
-    "overload": {"limit", "time", "node", "report", "dir", "keep"},
+    "overload": {"limit", "kind", "time", "node", "report", "dir", "keep"},
     "sites": OF_EVERY_RUN | {"node"},
     "link": OF_EVERY_RUN - {"seed"} | {"keys", "bytes", "node", "tcp"},
 }
@@ -153,6 +153,8 @@ def grammar() -> argparse.ArgumentParser:
     add("--size", type=int, help="size of a large value in upload and uploads, in MiB")
     add("--tcp", choices=("cubic", "bbr"), help="the congestion control in link; this machine's by default")
     add("--limit", choices=("disk", "cpu", "link"), help="the resource that overload throttles; disk by default")
+    add("--kind", action="append", metavar="KIND", help="a kind of request in overload; all by default. Repeatable",
+        choices=("put", "overwrite", "atomic", "batch", "get", "large", "query", "scan", "redis", "http"))
     add("--dir", type=directory, help="directory for the nodes' temporary data")
     add("--keep", action="store_true", help="leave data and logs there; with --attach, leave the keys")
     add("--version", action=Version, nargs=0, help="print the version of kvnode")

@@ -2,9 +2,12 @@
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <errno.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -21,6 +24,26 @@ static void delay(double seconds) {
 ssize_t pwrite64(int file, const void* bytes, size_t size, off64_t offset) {
   ssize_t (*next)(int, const void*, size_t, off64_t) = dlsym(RTLD_NEXT, "pwrite64");
   if (setting("THROTTLE_DISK") > 0) delay((double)size / setting("THROTTLE_DISK"));
+  return next(file, bytes, size, offset);
+}
+
+// The disk does $THROTTLE_READS reads a second, and the page cache holds nothing.
+ssize_t preadv64v2(int file, const struct iovec* parts, int count, off64_t offset, int flags) {
+  ssize_t (*next)(int, const struct iovec*, int, off64_t, int) = dlsym(RTLD_NEXT, "preadv64v2");
+  if ((flags & RWF_NOWAIT) == 0 || setting("THROTTLE_READS") == 0 || access(getenv("THROTTLE"), F_OK) != 0)
+    return next(file, parts, count, offset, flags);
+  errno = EAGAIN;
+  return -1;
+}
+
+ssize_t pread64(int file, void* bytes, size_t size, off64_t offset) {
+  static pthread_mutex_t disk = PTHREAD_MUTEX_INITIALIZER;
+  ssize_t (*next)(int, void*, size_t, off64_t) = dlsym(RTLD_NEXT, "pread64");
+  if (setting("THROTTLE_READS") > 0) {
+    pthread_mutex_lock(&disk);
+    delay(1 / setting("THROTTLE_READS"));
+    pthread_mutex_unlock(&disk);
+  }
   return next(file, bytes, size, offset);
 }
 

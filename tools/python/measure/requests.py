@@ -1,0 +1,121 @@
+"""The kinds of request with which `kvchaos overload` loads a secured cluster."""
+
+import asyncio
+import os
+import random
+from collections.abc import Awaitable, Callable
+
+import starling
+from lab.cluster import Cluster
+from lab.security import Login
+
+BUCKET, REDIS_BUCKET = "load", "redis0"
+VALUE_BYTES = 16_384
+COLD_KEYS, LARGE_KEYS, ITEMS, BATCH_KEYS = 800, 4, 100, 8
+CONNECTIONS_MAX = 48  # to the Redis and the HTTP port of each node
+
+
+class Pool:
+    """Connections to one port of all nodes. A request that finds none free is refused, as by a client's own pool."""
+
+    def __init__(self, addresses: list[str], login: Login, greeting: bytes = b""):
+        self.login, self.greeting = login, greeting
+        self.unopened = addresses * CONNECTIONS_MAX
+        self.idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
+
+    async def exchange(self, request: bytes, read: Callable[[asyncio.StreamReader], Awaitable[str]]) -> None:
+        """`read` takes one response, and returns its error or an empty text."""
+        if not self.idle and not self.unopened:
+            raise starling.Refused("OVERLOADED", "all connections are busy")
+        reader, writer = self.idle.pop() if self.idle else await self.open(self.unopened.pop())
+        writer.write(request)
+        error = await read(reader)
+        self.idle.append((reader, writer))
+        if error:
+            raise (starling.InDoubt if "IN_DOUBT" in error else starling.Refused)("OVERLOADED", error)
+
+    async def open(self, address: str) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        host, _, port = address.rpartition(":")
+        reader, writer = await asyncio.open_connection(host, port, ssl=self.login.tls,
+                                                       server_hostname="starling.cluster")
+        if self.greeting:
+            writer.write(self.greeting)
+            await reader.readline()
+        return reader, writer
+
+    def close(self) -> None:
+        for _, writer in self.idle:
+            writer.close()
+
+
+async def read_redis_reply(reader: asyncio.StreamReader) -> str:
+    line = await reader.readline()
+    return "" if line.startswith(b"+") else line.decode() or "the connection was closed"
+
+
+async def read_http_response(reader: asyncio.StreamReader) -> str:
+    head = (await reader.readuntil(b"\r\n\r\n")).decode().lower()
+    body = await reader.readexactly(int(head.partition("content-length:")[2].split()[0]))
+    return "" if head.split()[1] == "200" else body.decode()
+
+
+class Requests:
+    """Each method that KINDS names makes one request, and raises starling.Error if it fails."""
+
+    KINDS = ("put", "overwrite", "atomic", "batch", "get", "large", "query", "scan", "redis", "http")
+
+    def __init__(self, cluster: Cluster, client: starling.AsyncClient):
+        self.client, self.bucket = client, client.bucket(BUCKET)
+        self.value = os.urandom(VALUE_BYTES)
+        self.token = cluster.user.token
+        self.redis_pool, self.http_pool = (
+            Pool([node.settings[setting] for node in cluster.members], cluster.user, greeting)
+            for setting, greeting in (("listen.redis", f"AUTH {self.token}\r\n".encode()), ("listen.http", b"")))
+
+    async def prepare(self) -> None:
+        """Stores what the requests read. The rows of `get` and `overwrite` are more than a node's cache holds."""
+        for first in range(0, COLD_KEYS, 50):
+            rows = {f"cold{number}": os.urandom(4096) for number in range(first, first + 50)}
+            await self.bucket.mput(rows, seen=None)
+        for number in range(LARGE_KEYS):
+            await self.bucket.put(f"large{number}", os.urandom(200_000), seen=None)
+        items = {f"item{number}": bytes(100) for number in range(ITEMS)}
+        await self.bucket.collection("timeline").mput(items, seen=None)
+
+    def close(self) -> None:
+        self.redis_pool.close()
+        self.http_pool.close()
+
+    async def put(self, key: str) -> None:
+        await self.bucket.put(key, self.value, seen=None)
+
+    async def overwrite(self, _: str) -> None:
+        await self.bucket.put(f"cold{random.randrange(COLD_KEYS)}", self.value[:4096], replace=True)
+
+    async def atomic(self, key: str) -> None:
+        await self.bucket.atomic_put(key, self.value)
+
+    async def batch(self, key: str) -> None:
+        values = {f"{key}-{number}": self.value[:VALUE_BYTES // BATCH_KEYS] for number in range(BATCH_KEYS)}
+        await self.bucket.mput(values, seen=None)
+
+    async def get(self, _: str) -> None:
+        await self.bucket.get(f"cold{random.randrange(COLD_KEYS)}")
+
+    async def large(self, _: str) -> None:
+        await self.bucket.get(f"large{random.randrange(LARGE_KEYS)}")
+
+    async def query(self, _: str) -> None:
+        await self.bucket.collection("timeline").page()
+
+    async def scan(self, _: str) -> None:
+        await self.client.call("kv.scan", {"bucket": BUCKET, "prefix": "cold", "limit": 10, "timeout_ms": 1350})
+
+    async def redis(self, key: str) -> None:
+        request = b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (len(key), key.encode(), VALUE_BYTES, self.value)
+        await self.redis_pool.exchange(request, read_redis_reply)
+
+    async def http(self, key: str) -> None:
+        head = (f"PUT /v2/kv/{key}?bucket={BUCKET}&replace=true HTTP/1.1\r\nHost: localhost\r\n"
+                f"Authorization: Bearer {self.token}\r\nContent-Length: {VALUE_BYTES}\r\n\r\n")
+        await self.http_pool.exchange(head.encode() + self.value, read_http_response)
