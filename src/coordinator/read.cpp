@@ -33,11 +33,8 @@ Read::Outcome Read::begin(Step& step) {
   const auto needed = resolve(r_, step.config.read, replicas.size());
   if (!needed) return std::unexpected(needed.error());
   outdated_ = false;
-  if (const flow::Control* flow = step.view.flow) {
-    if (flow->has_read_backlog(step.view.now)) replicas.put_last([&](NodeId node) { return node == step.self; });
-    if (flow->has_slow_link(step.view.now))
-      replicas.put_last([&](NodeId node) { return flow->is_saturated(node, step.view.now); });
-  }
+  if (step.view.flow != nullptr && step.view.flow->has_read_backlog(step.view.now))
+    replicas.put_last([&](NodeId node) { return node == step.self; });
   attempt_.emplace(replicas, *needed);
   attempt_->partition = partition;
   attempt_->version = ring.version(partition);

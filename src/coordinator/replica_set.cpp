@@ -26,6 +26,8 @@ ReplicaSet ReplicaSet::of_reads(const Step& step, PartitionId partition, bool re
   const OwnZone zone(view.ring, self);
   if (zone.named()) set.put_last([&](NodeId node) { return zone.is_remote(node); });
   set.put_fast_first(step);
+  if (view.flow != nullptr && view.flow->has_slow_link(view.now))
+    set.put_last([busiest = view.flow->busiest_link(set.nodes(), view.now)](NodeId node) { return node == busiest; });
   if (zone.named()) set.put_last([&](NodeId node) { return view.peers.suspected(node); });
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
   if (view.slow_disks != nullptr && !view.slow_disks->empty())

@@ -356,6 +356,14 @@ Control::Queues Control::queues(Instant now) const {
   return queues;
 }
 
+NodeId Control::busiest_link(std::span<const NodeId> nodes, Instant now) const {
+  const NodeId busiest = std::ranges::max(nodes, {}, [&](NodeId node) {
+    const Peer* peer = find(node);
+    return peer != nullptr ? peer->link.window.in_flight() : 0;
+  });
+  return ask(busiest, &Peer::link_delay, now) >= Peer::limits.delay / 2 ? busiest : NodeId{};
+}
+
 Duration Control::hedge_backoff(std::span<const NodeId> replicas, Instant now) const {
   if (!has_slow_link(now)) return hedge_delay_;
   Duration shortest = Peer::lag_max;

@@ -90,6 +90,9 @@ class Control {
   bool hangs(NodeId peer, Instant now) const { return ask(peer, &Peer::hangs, now); }
   bool is_congested(NodeId peer, Instant now) const { return ask(peer, &Peer::is_congested, now); }
   bool is_saturated(NodeId peer, Instant now) const { return ask(peer, &Peer::is_saturated, now); }
+  /// Returns the node whose link has the most bytes under way, if that link has a queue. Latencies alone would send all
+  /// reads over one link, and a round trip later over another.
+  NodeId busiest_link(std::span<const NodeId> nodes, Instant now) const;
   /// Returns whether this node's disk has so many reads that another replica should be asked first.
   bool has_read_backlog(Instant now) const { return gets_.exceeds(300ms, now); }
   /// Returns how much longer than usual a read should wait before it hedges, since that adds to an overload.

@@ -81,8 +81,7 @@ void Entry::begin(port::ClientToken token, const Demand& demand, FairQueue::Tena
   lane.peak_load = std::max(lane.peak_load, lane.load);
   lane.mean_charge = (7 * lane.mean_charge + charge) / 8;
   lane.queue.set_load(tenant, tenant.load() + charge);
-  admitted_.emplace(token, demand.kind, demand.returns_values, &tenant, cost, charge, std::min(lane.load, lane.limit),
-                    now, demand.timeout);
+  admitted_.emplace(token, demand.kind, demand.returns_values, &tenant, cost, charge, lane.load, now, demand.timeout);
   if (lane.load >= increment_min) start_measuring(now, out);
 }
 
@@ -157,6 +156,8 @@ void Entry::adapt_limit(const Admitted& ended, bool has_succeeded, Instant now) 
   const Duration latency = now - ended.began;
   lane.worst_latency = std::max(lane.worst_latency, latency);
   lane.has_progressed = true;
+  // The common case: the limit is not in use, and there is no queue.
+  if (std::max(latency, lane.mean_latency) < delay_target / 4 && 2 * ended.load <= lane.limit) return;
   const Duration delay = queue_of(ended.kind, now).delay;
   // A request may also time out because a replica hangs.
   if (has_succeeded || (delay >= delay_target / 2 && latency > lane.mean_latency))
@@ -176,7 +177,7 @@ void Entry::adapt_limit(const Admitted& ended, bool has_succeeded, Instant now) 
   const auto load = static_cast<double>(ended.load), limit = static_cast<double>(lane.limit);
   const double goal = load * factor + static_cast<double>(increment_of(lane));
   if (goal < limit && factor >= 1) return;  // the limit was not in use
-  const double moved = limit + (goal - limit) * std::min(static_cast<double>(ended.charge) / load, 1.0);
+  const double moved = limit + (goal - limit) * static_cast<double>(ended.charge) / load;
   lane.limit = std::clamp(static_cast<std::uint64_t>(moved), increment_min, limit_max);
 }
 

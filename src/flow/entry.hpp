@@ -63,7 +63,7 @@ class Entry {
     FairQueue::Tenant* tenant{};
     std::uint64_t cost{};
     std::uint64_t charge{};
-    std::uint64_t load{};  ///< of its lane when it began, with its own charge, up to the limit
+    std::uint64_t load{};  ///< of its lane when it began, with its own charge
     Instant began;
     Duration timeout{};
   };

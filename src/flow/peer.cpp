@@ -57,7 +57,8 @@ Duration Peer::queue_delay(Instant now) const {
 
 Duration Peer::link_delay(Instant now) const {
   const Window& window = link.window;
-  const Duration if_full = window.in_flight() > window.size() ? limits.delay : Duration();  // before any mark shows it
+  // No mark shows a backlog that has just begun.
+  const Duration if_full = window.in_flight() > window.size() ? limits.delay : Duration();
   const Duration delay = std::max({queue_delay(now), window.backlog_age(now) - window.base(), link.delay(now)});
   return std::max(if_full, delay * (limits.delay / 1ms) / (std::max(limits.delay, window.base()) / 1ms));
 }

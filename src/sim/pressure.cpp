@@ -216,18 +216,21 @@ class PressureTrial {
     const std::string requests = draw_requests();
     const OpenLoad::Config& load = load_.config();
     const bool is_cold = kind_ == Pressure::disk && (load.reads || load.shape == OpenLoad::Shape::overwrite);
-    const bool is_small = load.value_bytes < 4096 && load.shape != OpenLoad::Shape::batch &&
-                          !(load.reads && load.shape >= OpenLoad::Shape::collection);
+    const bool reads_many = load.reads && load.shape > OpenLoad::Shape::batch && load.shape != OpenLoad::Shape::http;
+    const bool is_small = load.value_bytes < 4096 && load.shape != OpenLoad::Shape::batch && !reads_many;
     std::uint64_t capacity = is_small || is_cold ? 600 + random.below(600) : 200 + random.below(200);
     std::uint64_t factor = std::array<std::uint64_t, 3>{2, 4, 10}.at(random.below(3));
     if (sends_only_digests(load.reads)) {  // for links of at least 25 kB/s
       capacity *= 3;
       factor = std::min<std::uint64_t>(factor, 4);
     }
-    // The loop pays for each item that it refuses, here about a sixth of what a read costs.
-    if (kind_ == Pressure::cpu && load.shape == OpenLoad::Shape::batch) factor = std::min<std::uint64_t>(factor, 4);
+    // Some work precedes a refusal: the loop takes each request or item, and a download reads its manifest.
+    if (kind_ == Pressure::cpu && (load.reads || load.shape == OpenLoad::Shape::batch))
+      factor = std::min<std::uint64_t>(factor, 4);
+    if (load.value_bytes > world_.host(0).gateway()->inline_bytes_max) factor = 2;
     limit_to(capacity, is_cold);
-    if (load.shape == OpenLoad::Shape::redis) load_.config().connections = in(300ms + 2 * round_trip_, capacity);
+    if (load.shape == OpenLoad::Shape::redis)
+      load_.config().connections = in(300ms + (load.reads ? 3 : 2) * round_trip_, capacity);
 
     // Another user, or without logins another bucket.
     const OpenLoad::Config quiet{.hosts = load.hosts, .value_bytes = 64, .timeout = load.timeout, .bucket = "quiet"};

@@ -92,8 +92,10 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
   steps_done_ += std::holds_alternative<port::Failure>(reply) ? 0 : 1;
   if (auto* failure = std::get_if<port::Failure>(&reply)) {
     ErrorCode& code = failure->error.code;
+    // The node has already waited for as long as it could. Only work that is under way is worth another wait.
+    const bool gives_up = code == ErrorCode::overloaded && failure->error.retry_after_ms != 0 && steps_done_ < 2;
     if (const auto retry = std::move(step.retry);
-        retry && (meaning_of(code).retryable || code == ErrorCode::in_doubt)) {
+        retry && !gives_up && (meaning_of(code).retryable || code == ErrorCode::in_doubt)) {
       if (code == ErrorCode::unavailable) lower_level(*retry, write_level);
       ensure(step.purpose != Purpose::client, "only the client repeats its own request");
       return attempt(std::move(*retry), std::move(step));

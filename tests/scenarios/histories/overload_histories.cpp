@@ -228,7 +228,7 @@ std::vector<Violation> pressure_seeds() {
 }
 
 constexpr std::array overloads = std::to_array<PlantedHistory>({
-    {Bug::disk_not_limited, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
+    {Bug::disk_not_limited, "refusals", "a disk takes 250 ms for each value", large_values_on_slow_disks},
     {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
     {Bug::requests_not_limited, "goodput", "reads exceed the event loops' rate", reads_on_slow_cpus},
     {Bug::tenants_share_queue, "fair share", "another user floods", [] { return beside_a_flood({.user = 7}); }},
