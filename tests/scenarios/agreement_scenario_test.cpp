@@ -188,10 +188,12 @@ TEST_CASE("agreement: the status names the way out of a join that waits for a re
   scene.world.run_for(15s);
   scene.order(0, AgreementScene::Kind::replace, {1, 3});
   scene.world.run_for(15s);
-  CHECK(scene.problems(1).contains("run 'kvcli cluster abort', and then remove it"));
+  CHECK(scene.problems(1).contains("run 'kvcli cluster abort', and then remove it with --skip-checks"));
   scene.order(0, AgreementScene::Kind::abort, {});
   scene.world.run_for(15s);
-  scene.order(0, AgreementScene::Kind::remove, {2});
+  port::ChangeRequest removal{.kind = AgreementScene::Kind::remove, .nodes = {{"n2"}}};
+  removal.skip_checks = true;
+  REQUIRE(std::holds_alternative<port::ChangeReply>(scene.world.ask(0, removal).value()));
   scene.world.run_for(1min);
   CHECK(scene.count(0) == "2");
 }
