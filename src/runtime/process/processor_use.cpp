@@ -1,5 +1,6 @@
 #include "runtime/process/processor_use.hpp"
 
+#include <algorithm>
 #include <fstream>
 #include <utility>
 
@@ -7,18 +8,20 @@ namespace starling::runtime {
 
 bool ProcessorUse::is_saturated(Instant now) {
   const Duration elapsed = now - std::exchange(measured_at_, now);
-  const auto before = std::exchange(runnable_, {});
-  bool is_saturated = false;
+  const auto before = std::exchange(times_, {});
+  Duration busiest{}, waited{};
   std::error_code error;
   for (std::filesystem::directory_iterator thread(threads_, error), end; !error && thread != end;
        thread.increment(error)) {
     Duration::rep running_ns = 0, waiting_ns = 0;
     if (!(std::ifstream(thread->path() / "schedstat") >> running_ns >> waiting_ns)) continue;
-    const Duration runnable = runnable_[thread->path().filename()] = Duration(running_ns + waiting_ns);
+    const Times times = times_[thread->path().filename()] = {Duration(running_ns + waiting_ns), Duration(waiting_ns)};
     const auto earlier = before.find(thread->path().filename());
-    is_saturated |= earlier != before.end() && runnable - earlier->second > elapsed * 3 / 4;
+    if (earlier == before.end()) continue;
+    busiest = std::max(busiest, times.runnable - earlier->second.runnable);
+    waited += times.waiting - earlier->second.waiting;
   }
-  return is_saturated;
+  return busiest > elapsed * 3 / 4 || waited > elapsed / 3;
 }
 
 }  // namespace starling::runtime

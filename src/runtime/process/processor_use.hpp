@@ -14,13 +14,18 @@ class ProcessorUse {
  public:
   explicit ProcessorUse(std::filesystem::path threads = "/proc/self/task") : threads_(std::move(threads)) {}
 
-  /// Returns whether a thread has run, or waited for a processor, for most of the time since the last call. Returns
-  /// false if the kernel does not say.
+  /// Returns whether, since the last call, one thread was runnable most of the time, or the threads have often waited
+  /// for a processor. Returns false if the kernel does not say.
   bool is_saturated(Instant now);
 
  private:
+  struct Times {
+    Duration runnable{};
+    Duration waiting{};
+  };
+
   std::filesystem::path threads_;
-  std::map<std::string, Duration> runnable_;  ///< by thread
+  std::map<std::string, Times> times_;  ///< by thread
   Instant measured_at_;
 };
 

@@ -23,6 +23,9 @@ TEST_CASE("a thread that runs or waits for a processor most of the time saturate
   CHECK_FALSE(use.is_saturated(Instant{2s}));
   report("2", 20300ms, 600ms);
   CHECK(use.is_saturated(Instant{3s}));
+  report("1", 10400ms, 10200ms);
+  report("2", 20400ms, 800ms);
+  CHECK(use.is_saturated(Instant{4s}));
   CHECK_FALSE(ProcessorUse(threads.path() / "absent").is_saturated(Instant{1s}));
 }
 
