@@ -73,6 +73,9 @@ class Coordinator {
   /// A replica, perhaps this node, has written an item of the collection.
   void on_items_changed(wire::ItemsChanged signal, Instant now, port::Outbox& out);
   void on_item_written(BytesView item, Instant now, port::Outbox& out);
+  /// Sets what to call once a watch has found no change, and costs nothing until the next one.
+  using OnIdleWatch = std::function<void(port::ClientToken, Instant)>;
+  void on_idle_watch(OnIdleWatch callback);
   /// Ends the watches, so that their clients move to other nodes.
   void on_stop(port::Outbox& out);
 

@@ -7,8 +7,6 @@
 namespace starling::coordinator {
 namespace {
 
-constexpr Duration item_watch_timeout = 30s;
-
 /// Returns a key that has the collection's partition and bucket, if the cluster can hold the collection.
 Result<ring::Key> any_item_of(const ring::ItemRange& range, const View& view) {
   if (auto supported = ring::check_collections(view.ring); !supported) return std::unexpected(supported.error());
@@ -50,7 +48,8 @@ void Coordinator::on_client(port::ClientToken client, port::QueryRequest request
 
 void Coordinator::on_client(port::ClientToken client, port::ItemWatchRequest request, const View& view,
                             port::Outbox& out) {
-  const auto deadline = deadline_of(request.timeout.value_or(item_watch_timeout), state_->config, view.now);
+  const auto deadline =
+      deadline_of(request.timeout.value_or(port::ItemWatchRequest::default_timeout), state_->config, view.now);
   if (!deadline) return refuse(client, deadline.error(), out);
   const auto item = any_item_of(request.range, view);
   if (!item) return refuse(client, item.error(), out);
@@ -70,6 +69,8 @@ void Coordinator::on_items_changed(wire::ItemsChanged signal, Instant now, port:
 void Coordinator::on_item_written(BytesView item, Instant now, port::Outbox& out) {
   state_->watches.on_written(item, now, out);
 }
+
+void Coordinator::on_idle_watch(OnIdleWatch callback) { state_->watches.on_idle = std::move(callback); }
 
 void Coordinator::on_stop(port::Outbox& out) {
   state_->watches.refuse_all({ErrorCode::not_ready, "this node is stopping; ask another node"}, out);

@@ -30,6 +30,7 @@ Result<> ItemWatches::add(port::WaitingWatch watch, State state, Instant now, po
   const Schedule::Group* idle = schedule_.find(key);
   if (waits_unchanged(idle, now) && idle->state.request.position == state.request.position) {
     schedule_.add(key, watch, watch.deadline);
+    on_idle(watch.client, now);
   } else {
     key.position = state.request.position;
     schedule_.add(key, watch, now, std::move(state));
@@ -86,7 +87,10 @@ void ItemWatches::answer(const Key& key, const port::ClientReply& reply, Instant
 void ItemWatches::keep_waiting(Read read, port::ScanReply empty_page, Instant now, port::Outbox& out) {
   read.state.is_unchanged = !empty_page.more;
   const Instant next = empty_page.more ? now : Schedule::never;
-  schedule_.find(read.key)->state = std::move(read.state);
+  Schedule::Group& group = *schedule_.find(read.key);
+  group.state = std::move(read.state);
+  if (read.key.position && !empty_page.more)
+    for (const port::WaitingWatch& watch : group.watches) on_idle(watch.client, now);
   const auto none = [](const port::WaitingWatch&) { return false; };
   schedule_.end_read(read.key, {std::move(empty_page), 0, next}, none, now, out);
   if (read.key.position) join_idle_group(read.key, now);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
 
 #include "coordinator/config.hpp"
@@ -52,6 +53,9 @@ class ItemWatches {
   void answer(const Key& key, const port::ClientReply& reply, Instant now, port::Outbox& out);
   /// Keeps the read's position. Only the watches whose time is up get the empty page.
   void keep_waiting(Read read, port::ScanReply empty_page, Instant now, port::Outbox& out);
+
+  /// Is called at least once for each watch that waits for a change.
+  std::function<void(port::ClientToken, Instant)> on_idle = [](port::ClientToken, Instant) {};
 
  private:
   using Schedule = port::WatchSchedule<Key, State>;

@@ -75,8 +75,9 @@ Progress ScanRequest::begin(Step& step) {
 }
 
 void ScanRequest::read_ahead(Step& step) {
-  constexpr std::size_t ahead_max = 64;
-  if (flow::hedge_backoff(step.view) != Duration()) return;  // the rounds are slow because of an overload
+  constexpr std::size_t ahead_max = 64, busy_requests = 8 * ahead_max;
+  // The rounds may be slow because of the load.
+  if (flow::hedge_backoff(step.view) != Duration() || step.requests.size() >= busy_requests) return;
   // So many more partitions fill the page, if they are like those so far.
   const auto fitting = [&](std::size_t left, std::size_t used) { return 1 + left * partitions_read_ / (used + 1); };
   const std::size_t wanted = std::min({ahead_max, fitting(budget_.rows, items_.size()),

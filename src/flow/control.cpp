@@ -9,10 +9,9 @@ namespace starling::flow {
 namespace {
 
 constexpr std::uint64_t KiB = 1024;
-constexpr Window::Limits disk_limits{.min = 32 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 50ms};
+constexpr Window::Limits disk_limits{
+    .min = 32 * KiB, .initial = 256 * KiB, .max = 12 * KiB * KiB, .delay = 50ms, .works_in_batches = true};
 
-/// How soon late work is refused. The timer runs only under load.
-constexpr Duration shed_period = 20ms;
 constexpr Duration lateness_tolerated = 25ms;
 /// The time of a read that states no deadline.
 constexpr Duration read_timeout = 2s;
@@ -264,8 +263,8 @@ bool Control::release(Gate& gate, const port::View& view, port::Outbox& out) {
 
 void Control::start_timer(Instant now, port::Outbox& out) {
   if (std::exchange(ticking_, true)) return;
-  if (now > ticked_at_ + shed_period) lateness_ = {};
-  out.arm({port::Room::flow, 0}, tick_due_ = now + shed_period);
+  if (now > ticked_at_ + tick_period) lateness_ = {};
+  out.arm({port::Room::flow, 0}, tick_due_ = now + tick_period);
 }
 
 void Control::on_timer(const port::View& view, port::Outbox& out) {
@@ -333,17 +332,20 @@ Gate* Control::replica(NodeId peer) {
 
 Control::Queues Control::queues(Instant now) const {
   const auto keep_longer = [](Queue& queue, const Queue& other) { queue = other.delay > queue.delay ? other : queue; };
-  Queues queues;
+  Queues queues{.commit = 2 * disk_.window.batch_time(), .has_closed_gate = disk_.has_requests()};
   keep_longer(queues.of_reads, {std::max(gets_.delay(now), scans_.delay(now)), Resource::disk});
   if (!disk_.window.is_stalled(now))
-    keep_longer(queues.of_writes, {std::max(disk_.delay(now), disk_.window.excess_delay(now)), Resource::disk});
+    keep_longer(queues.of_writes,
+                {std::max(disk_.delay(now) - queues.commit, disk_.window.excess_delay(now)), Resource::disk});
   std::vector<Queue> links;
   std::vector<Duration> round_trips;
   for (const auto& [node, peer] : peers_) {
     if (!peer.measured || now > peer.link.window.marked_at() + 2 * Peer::mark_period) continue;
     round_trips.push_back(peer.link.window.base());
     if (!peer.link.window.is_stalled(now)) links.push_back({peer.link_delay(now), Resource::link, node});
-    if (!peer.hangs(now)) keep_longer(queues.of_writes, {peer.replica.delay(now), cause_at(peer, now), node});
+    if (peer.hangs(now)) continue;
+    keep_longer(queues.of_writes, {peer.replica.delay(now) - queues.commit, cause_at(peer, now), node});
+    queues.has_closed_gate |= peer.replica.has_requests();
   }
   std::ranges::stable_sort(links, {}, &Queue::delay);
   std::ranges::sort(round_trips);

@@ -44,6 +44,9 @@ class Reservation {
 /// queues are. A peer of an older release answers no marks, so its gates are always open.
 class Control {
  public:
+  /// Of the timer, which runs only under load.
+  static constexpr Duration tick_period = 20ms;
+
   explicit Control(NodeId self);
 
   /// Accounts for the effects from `first` on. Call it after each step.
@@ -125,6 +128,8 @@ class Control {
     Queue of_writes{};
     Queue of_slowest_link{};  ///< writes can do without it, but reads may have chosen it
     Duration round_trip{};    ///< to a typical peer
+    Duration commit{};        ///< the wait for this node's disk if that has no queue
+    bool has_closed_gate{};   ///< writes wait there
   };
   Queues queues(Instant now) const;
   /// Returns how late the event loop is. That is known only while the timer runs.
@@ -140,6 +145,7 @@ class Control {
     /// Returns the message of a refusal.
     std::string message() const;
   };
+  bool is_cpu_saturated() const { return is_cpu_saturated_; }
   void set_cpu_saturated(bool is_saturated) { is_cpu_saturated_ = is_saturated; }
   /// Returns the CPU in place of a resource that only looks slow because of it.
   Overload real_cause(Overload overload, Instant now) const;

@@ -19,12 +19,16 @@ concept PlainRead = port::OneOf<T, port::GetRequest, port::BackupGetRequest>;
 template <class T>
 concept PlainWrite = port::OneOf<T, port::PutRequest, port::TouchRequest, port::RestoreRequest, port::RewindRequest>;
 template <class T>
-concept DataRequest = Listing<T> || PlainRead<T> || PlainWrite<T> || std::same_as<T, port::AtomicRequest>;
+concept Watch = std::same_as<T, port::ItemWatchRequest>;
+template <class T>
+concept DataRequest = Listing<T> || Watch<T> || PlainRead<T> || PlainWrite<T> || std::same_as<T, port::AtomicRequest>;
 
 template <DataRequest T>
 RequestKind kind_of(const T& request) {
   if constexpr (Listing<T>) {
     return RequestKind::listing;
+  } else if constexpr (Watch<T>) {
+    return RequestKind::watch;
   } else if constexpr (std::same_as<T, port::AtomicRequest>) {
     if (request.operation.renews_lease() && !planted(Bug::renewal_waits)) return RequestKind::renewal;
     return request.operation.may_write() ? RequestKind::write : RequestKind::read;
@@ -60,16 +64,25 @@ std::uint64_t accesses_of(const T& request) {
   return PlainRead<T> ? 1 : 2;
 }
 
+/// Even the shortest watch has the time for one read.
 template <DataRequest T>
-Demand demand_of_one(const T& request, std::uint64_t user, Duration default_timeout) {
+Duration timeout_of(const T& request, Duration default_timeout) {
+  if constexpr (Watch<T>) return std::max(request.timeout.value_or(T::default_timeout), default_timeout);
+  return request.timeout ? *request.timeout : timeout_for_size(default_timeout, bytes_sent_with(request));
+}
+
+template <DataRequest T>
+Demand demand_of_one(const T& request, const port::Priority& priority, Duration default_timeout) {
+  const std::uint64_t user = priority.user;
   const RequestKind kind = kind_of(request);
-  const std::size_t bytes = bytes_sent_with(request);
   const BytesView bucket = user != 0 ? BytesView() : bucket_of(request);
   return {.kind = kind,
           .tenant = bucket.empty() ? user : hash64(bucket),
-          .cost = accesses_of(request) * access_cost + bytes,
-          .returns_values = PlainRead<T> || kind == RequestKind::read || kind == RequestKind::listing,
-          .timeout = request.timeout ? *request.timeout : timeout_for_size(default_timeout, bytes)};
+          .cost = accesses_of(request) * access_cost + bytes_sent_with(request),
+          .steps = 1 + priority.steps_left,
+          .returns_values = PlainRead<T> || Listing<T> || Watch<T> || kind == RequestKind::read,
+          .is_patient = priority.is_patient,
+          .timeout = timeout_of(request, default_timeout)};
 }
 
 std::uint64_t bytes_in(const std::vector<Bytes>& values) {
@@ -85,7 +98,8 @@ std::optional<Demand> demand_of(const port::ClientAsked& asked, Duration default
       [&]<class T>(const T& request) -> std::optional<Demand> {
         if constexpr (std::same_as<T, port::AtomicRequest>)
           if (request.watched_version) return std::nullopt;
-        if constexpr (DataRequest<T>) return demand_of_one(request, asked.priority.user, default_timeout);
+        if (Watch<T> && planted(Bug::watches_not_limited)) return std::nullopt;
+        if constexpr (DataRequest<T>) return demand_of_one(request, asked.priority, default_timeout);
         return std::nullopt;
       },
       asked.request);
@@ -105,11 +119,14 @@ std::uint64_t cost_of(const port::ClientReply& reply) {
   return cost;
 }
 
-void add_wait(port::ClientRequest& request, Duration timeout, Duration waited) {
+void add_wait(port::ClientRequest& request, const Demand& demand, Duration waited) {
   const auto waited_ms = static_cast<std::uint64_t>(waited / 1ms);
   std::visit(
       [&]<class T>(T& one) {
-        if constexpr (DataRequest<T>) one.timeout = std::max<Duration>(timeout - waited, 1ms);
+        Duration timeout = demand.timeout;
+        if constexpr (Watch<T>) timeout = one.timeout.value_or(T::default_timeout);
+        if constexpr (DataRequest<T>)
+          if (!demand.is_patient) one.timeout = std::max<Duration>(timeout - waited, 1ms);
         if constexpr (requires { one.delay_ms; }) one.delay_ms += waited_ms;
         if constexpr (std::same_as<T, port::AtomicRequest>)
           if (auto& age = one.operation.retry_age_ms; age || (waited >= 1s && one.operation.request_id != 0))

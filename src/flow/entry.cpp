@@ -15,15 +15,19 @@ constexpr std::uint64_t limit_max = 8192 * access_cost;
 constexpr double factor_min = 0.25, factor_max = 2;
 /// A request passes the event loop about so many times.
 constexpr int loop_passes = 4;
+/// Fewer requests are not the cause of an overload, whatever queue they meet.
+constexpr std::int64_t crowd_min = 8;
 constexpr Duration shortage_lasts = 2s;
 
 double ratio_of(Duration one, Duration other) {
   return static_cast<double>(one.count()) / static_cast<double>(std::max<Duration>(other, 1us).count());
 }
 
+bool returns_pages(RequestKind kind) { return kind == RequestKind::listing || kind == RequestKind::watch; }
+
 /// Returns the cost to assume for the replies of a tenant that has had none yet.
 std::uint64_t first_reply_cost(RequestKind kind) {
-  return kind == RequestKind::chunk ? ring::chunk_bytes : (kind == RequestKind::listing ? 16 : 2) * access_cost;
+  return kind == RequestKind::chunk ? ring::chunk_bytes : (returns_pages(kind) ? 16 : 2) * access_cost;
 }
 
 }  // namespace
@@ -41,7 +45,7 @@ bool Entry::admit(port::ClientAsked& asked, Duration default_timeout, Instant no
   }
   start_measuring(now, out);
   FairQueue::Request request{std::move(asked), *demand, now};
-  if (lane.queue.has_space_for(tenant)) {
+  if (lane.queue.has_space_for(tenant) || demand->kind == RequestKind::watch) {  // watches have a bound of their own
     lane.queue.push(tenant, std::move(request));
     lane.had_waiting = true;
     ++waiting_;
@@ -61,7 +65,7 @@ std::optional<port::ClientAsked> Entry::take_next(Instant now, port::Outbox& out
     if (lane.load >= lane.limit + (is_light ? reserve : 0)) continue;
     auto [asked, demand, arrived] = lane.queue.pop();
     --waiting_;
-    if (now > arrived) add_wait(asked.request, demand.timeout, now - arrived);
+    if (now > arrived) add_wait(asked.request, demand, now - arrived);
     begin(asked.token, demand, tenant, now, out);
     return std::move(asked);
   }
@@ -72,14 +76,15 @@ void Entry::begin(port::ClientToken token, const Demand& demand, FairQueue::Tena
                   port::Outbox& out) {
   Lane& lane = lane_of(demand.kind);
   const std::uint64_t cost =
-      demand.cost + (demand.returns_values ? tenant.reply_cost.value_or(first_reply_cost(demand.kind)) : 0);
+      demand.steps *
+      (demand.cost + (demand.returns_values ? tenant.reply_cost.value_or(first_reply_cost(demand.kind)) : 0));
   // One large request must not shut out all others, unless the node can barely serve that one.
   const std::uint64_t charge = std::min(cost, std::max(lane.limit, limit_initial) / 2);
   lane.load += charge;
   lane.full_cost += cost;
   ++lane.requests;
   lane.peak_load = std::max(lane.peak_load, lane.load);
-  lane.mean_charge = (7 * lane.mean_charge + charge) / 8;
+  if (demand.steps == 1) lane.mean_charge = (7 * lane.mean_charge + charge) / 8;
   lane.queue.set_load(tenant, tenant.load() + charge);
   admitted_.emplace(token, demand.kind, demand.returns_values, &tenant, cost, charge, lane.load, now, demand.timeout);
   if (lane.load >= increment_min) start_measuring(now, out);
@@ -109,8 +114,8 @@ std::int64_t Entry::free_requests() const {
   const auto fit_into = [](const Lane& lane) { return static_cast<std::int64_t>(lane.limit / lane.mean_charge) + 1; };
   std::optional<std::int64_t> free;
   for (const Lane& lane : std::span(lanes_).first(2)) {  // reads and writes
-    const auto waiting = static_cast<std::int64_t>(lane.queue.size());
-    if (waiting >= fit_into(lane)) return 0;
+    const auto waiting = static_cast<std::int64_t>(lane.queue.steps());
+    if (waiting >= fit_into(lane)) return fit_into(lane) - waiting;
     if (lane.requests > 0) free = std::max(free.value_or(0), 2 * fit_into(lane) - lane.requests - waiting);
   }
   return free.value_or(2 * fit_into(lanes_.front()));
@@ -129,7 +134,7 @@ void Entry::start_measuring(Instant now, port::Outbox& out) {
 }
 
 Control::Queue Entry::queue_of(RequestKind kind, Instant now) const {
-  const bool only_reads = kind == RequestKind::read || kind == RequestKind::listing;
+  const bool only_reads = kind == RequestKind::read || returns_pages(kind);
   Control::Queue queue = only_reads ? queues_.of_reads : queues_.of_writes;
   // Requests that are faster than the queue do not pass it.
   const Duration waited =
@@ -145,7 +150,8 @@ Control::Queue Entry::queue_of(RequestKind kind, Instant now) const {
 Duration Entry::latency_tolerated(const Admitted& request) const {
   const Duration longest = request.timeout * 7 / 10, usual = request.timeout * 4 / 10;
   const Duration far = 3 * queues_.round_trip + delay_target;
-  if (request.kind == RequestKind::listing) return longest;  // it ends its page after half of its time
+  // A listing ends its page after half of its time. It may need that long, unless it only waits for a processor.
+  if (returns_pages(request.kind)) return control_.is_cpu_saturated() ? std::min(4 * far, longest) : longest;
   return std::clamp(far, request.kind == RequestKind::read ? std::min(usual, 3 * delay_target) : usual, longest);
 }
 
@@ -178,7 +184,13 @@ void Entry::adapt_limit(const Admitted& ended, bool has_succeeded, Instant now) 
   const double goal = load * factor + static_cast<double>(increment_of(lane));
   if (goal < limit && factor >= 1) return;  // the limit was not in use
   const double moved = limit + (goal - limit) * static_cast<double>(ended.charge) / load;
-  lane.limit = std::clamp(static_cast<std::uint64_t>(moved), increment_min, limit_max);
+  lane.limit = std::clamp(static_cast<std::uint64_t>(moved), increment_min, limit_max_of(ended.kind));
+}
+
+/// Reads that only wait for the processor gain nothing by a crowd, which pushes their state out of its cache.
+std::uint64_t Entry::limit_max_of(RequestKind kind) const {
+  const bool only_computes = kind == RequestKind::read && control_.is_cpu_saturated() && queues_.round_trip < 5ms;
+  return only_computes ? limit_max / 16 : limit_max;
 }
 
 /// A lane with a small part of the node's load is not the cause of a queue, and keeps a part.
@@ -200,6 +212,15 @@ void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) co
   if (is_needless) lane.limit += lane.limit / 8;
   if (!has_progressed) lane.limit += increment_min / 2;
   lane.limit = std::min(lane.limit, limit_max);
+}
+
+/// A write may take several commits of a slow disk. Its gates show a shortage much sooner, unless the peers are far.
+void Entry::grow_while_gates_are_open(Lane& lane, Duration delay) const {
+  if (planted(Bug::writes_start_slowly) || queues_.round_trip > queues_.commit) return;
+  if (queues_.has_closed_gate || std::max(delay, queues_.of_writes.delay) >= delay_target / 4) return;
+  if (lane.mean_latency > 3 * (queues_.round_trip + queues_.commit) + delay_target) return;
+  const auto ticks = static_cast<std::uint64_t>(1 + queues_.round_trip / Control::tick_period);
+  lane.limit = std::min(lane.limit + lane.limit / ticks, limit_max);
 }
 
 void Entry::poll() {
@@ -226,39 +247,51 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
   fade(queues_.of_slowest_link, reading.of_slowest_link);
   // Where this node is late, its peers probably are too, which makes the links look longer.
   queues_.round_trip = std::max(reading.round_trip - 2 * control_.loop_delay(now), Duration());
-  Duration longest{}, hedge_delay{};
+  queues_.commit = reading.commit;
+  queues_.has_closed_gate = reading.has_closed_gate;
+  Duration longest{};
+  // Hedged reads and scans that read ahead would turn the end of an overload into the next one.
+  Duration hedge_delay =
+      now < hedges_delayed_until_ ? control_.hedge_delay() - control_.hedge_delay() / 64 : Duration();
   Window::Load load = Window::Load::light;
   for (std::size_t index = 0; index < lanes_.size(); ++index) {
     Lane& lane = lanes_[index];
     lane.worst_latency -= std::min<Duration>(lane.worst_latency / 16, 10ms);
+    const auto kind = static_cast<RequestKind>(index);
+    const Control::Queue queue = queue_of(kind, now);
+    if (!lane.queue.empty() || (lane.requests >= crowd_min && queue.delay >= delay_target / 2)) {
+      hedge_delay = std::max({hedge_delay, 2 * lane.mean_latency, 3 * queue.delay, Control::tick_period});
+      hedges_delayed_until_ = now + 2 * lane.mean_latency + delay_target;
+    }
     if (lane.queue.empty()) {
       lane.held_since = now;
       continue;
     }
-    const Control::Queue queue = queue_of(static_cast<RequestKind>(index), now);
     if (queue.delay >= std::max(longest, delay_target / 2)) shortage_ = {queue.resource, queue.peer, now};
     longest = std::max(longest, queue.delay);
     load = std::max(load, lane.limit >= limit_initial ? Window::Load::heavy : Window::Load::waiting);
-    hedge_delay = std::max({hedge_delay, 2 * lane.mean_latency, 3 * queue.delay});
     grow_if_nothing_is_short(lane, queue.delay, now);
+    if (kind == RequestKind::write) grow_while_gates_are_open(lane, queue.delay);
 
-    const auto late = lane.queue.take_late(now, [&](Duration timeout) { return time_needed(lane, timeout); });
+    const auto late = lane.queue.take_late(now, [&](const Demand& demand) { return time_needed(lane, demand); });
     waiting_ -= late.size();
     if (!late.empty()) refuse(late, now, out);
   }
   control_.set_load(load, hedge_delay);
-  is_measuring_ = load != Window::Load::light ||
+  is_measuring_ = hedge_delay != Duration() ||
                   std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.load >= increment_min; });
   if (is_measuring_) control_.start_timer(now, out);
 }
 
-Duration Entry::time_needed(const Lane& lane, Duration timeout) const {
+Duration Entry::time_needed(const Lane& lane, const Demand& demand) const {
   if (planted(Bug::late_request_kept)) return {};
+  const Duration least = std::min<Duration>(demand.timeout / 4, 500ms);
+  if (demand.is_patient) return least;
   // Time in queues varies more than round trips do.
   const Duration queued = std::max(lane.mean_latency - 2 * queues_.round_trip, Duration());
   const Duration needed = std::min((lane.mean_latency + queued) * 3 / 2,
                                    std::max(lane.mean_latency, lane.worst_latency) * 5 / 4 + delay_target);
-  return std::clamp(needed, std::min<Duration>(timeout / 4, 500ms), timeout * 7 / 8);
+  return std::clamp(needed, least, demand.timeout * 7 / 8);
 }
 
 std::optional<Control::Overload> Entry::shortage(Instant now) const {

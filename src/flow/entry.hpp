@@ -33,7 +33,7 @@ class Entry {
   void poll();
 
   bool has_waiting() const { return waiting_ > 0; }
-  /// Returns how many more reads or writes the node can begin soon.
+  /// Returns how many more reads or writes the node can begin soon. If that is negative, so many more wait.
   std::int64_t free_requests() const;
   /// Returns the resource that has lately limited the requests, if any has.
   std::optional<Control::Overload> shortage(Instant now) const;
@@ -76,9 +76,11 @@ class Entry {
   Duration latency_tolerated(const Admitted& request) const;
   void adapt_limit(const Admitted& ended, bool has_succeeded, Instant now);
   void grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) const;
+  void grow_while_gates_are_open(Lane& lane, Duration delay) const;
+  std::uint64_t limit_max_of(RequestKind kind) const;
   std::uint64_t increment_of(const Lane& lane) const;
   /// Returns how much of its timeout a request must have left when it begins.
-  Duration time_needed(const Lane& lane, Duration timeout) const;
+  Duration time_needed(const Lane& lane, const Demand& demand) const;
   void refuse(std::span<const FairQueue::Request> requests, Instant now, port::Outbox& out);
 
   Control& control_;
@@ -87,6 +89,7 @@ class Entry {
   std::size_t waiting_{};
   bool is_measuring_{};     ///< only while some lane is busy, so that a light load needs no timer
   Control::Queues queues_;  ///< decaying maxima
+  Instant hedges_delayed_until_;
   std::optional<Control::Overload> shortage_;
 };
 

@@ -29,20 +29,26 @@ bool FairQueue::has_space_for(const Tenant& tenant) const {
 
 void FairQueue::push(Tenant& tenant, Request&& request) {
   if (tenant.waiting_.empty()) order_.emplace(std::pair(tenant.load_, tenant.turn_ = ++last_turn_), &tenant);
-  const std::int64_t steps = planted(Bug::later_step_waits) ? 0 : request.asked.priority.steps_done;
-  const Duration timeout = request.demand.timeout;
-  const Instant rank = request.arrived + timeout - timeout / (steps + 1) * steps / 2;
-  tenant.waiting_.emplace_hint(tenant.waiting_.end(), rank, std::move(request));
+  // A download has read its manifest when it asks for its first chunk.
+  const int steps =
+      planted(Bug::later_step_waits) ? 0 : static_cast<int>(std::min(request.asked.priority.steps_done, 3U));
+  const Instant rank = request.arrived + (1 - steps) * request.demand.timeout;
   ++size_;
+  steps_ += request.demand.steps;
+  tenant.waiting_.emplace_hint(tenant.waiting_.end(), rank, std::move(request));
 }
 
 FairQueue::Request FairQueue::pop() {
-  auto& waiting = next_tenant().waiting_;
-  Request request = std::move(waiting.extract(waiting.begin()).mapped());
-  next_tenant().last_operation_ = request.asked.priority.operation;
-  if (waiting.empty()) order_.erase(order_.begin());
-  --size_;
+  Tenant& tenant = next_tenant();
+  Request request = take(tenant, tenant.waiting_.begin());
+  if (tenant.waiting_.empty()) order_.erase(order_.begin());
   return request;
+}
+
+FairQueue::Request FairQueue::take(Tenant& tenant, Ranked::iterator place) {
+  --size_;
+  steps_ -= place->second.demand.steps;
+  return std::move(tenant.waiting_.extract(place).mapped());
 }
 
 }  // namespace starling::flow

@@ -12,8 +12,8 @@ namespace starling::flow {
 /// Orders the waiting requests of several tenants. The tenant with the least cost in progress goes first, so all that
 /// ask for more than their share get the same, and the others get all they ask for.
 ///
-/// Within a tenant, the earliest deadline goes first. A later step of an operation gains up to half of its timeout, so
-/// that new operations are refused before work is thrown away.
+/// Within a tenant, the earliest deadline goes first. The later steps of an operation go before that, so that new
+/// operations are refused before work is thrown away.
 class FairQueue {
  public:
   struct Request {
@@ -21,6 +21,8 @@ class FairQueue {
     Demand demand;
     Instant arrived;
   };
+
+  using Ranked = std::multimap<Instant, Request>;
 
   class Tenant {
    public:
@@ -33,8 +35,7 @@ class FairQueue {
 
     std::uint64_t load_{};
     std::uint64_t turn_{};
-    std::uint32_t last_operation_{};  ///< of the request that has left the queue last
-    std::multimap<Instant, Request> waiting_;
+    Ranked waiting_;
   };
 
   /// The reference is valid while the tenant has a load or a waiting request, and otherwise until the next call.
@@ -53,20 +54,23 @@ class FairQueue {
   /// These two require that the queue is not empty.
   Tenant& next_tenant() const { return *order_.begin()->second; }
   Request pop();
-  /// Removes and returns the requests that have less time left than `time_needed` returns for their timeout.
+  /// Removes and returns the requests that have less time left than `time_needed` returns for their Demand.
   std::vector<Request> take_late(Instant now, const auto& time_needed);
 
   bool empty() const { return size_ == 0; }
-  std::size_t size() const { return size_; }
+  /// Returns the number of requests, with the steps that they have announced.
+  std::size_t steps() const { return steps_; }
 
  private:
   void reorder(Tenant& tenant, std::uint64_t load);
+  Request take(Tenant& tenant, Ranked::iterator place);
 
   std::map<std::uint64_t, Tenant> tenants_;
   std::size_t tenants_max_ = 4096;                                    ///< idle ones are then forgotten
   std::map<std::pair<std::uint64_t, std::uint64_t>, Tenant*> order_;  ///< those that wait, by load and turn
   std::uint64_t last_turn_{};
   std::size_t size_{};
+  std::size_t steps_{};
 };
 
 std::vector<FairQueue::Request> FairQueue::take_late(Instant now, const auto& time_needed) {
@@ -75,19 +79,15 @@ std::vector<FairQueue::Request> FairQueue::take_late(Instant now, const auto& ti
     auto& waiting = entry.second->waiting_;
     for (auto next = waiting.begin(); next != waiting.end();) {
       const auto& [rank, request] = *next;
-      const Instant end = now + time_needed(request.demand.timeout);
+      const Instant end = now + time_needed(request.demand);
       if (rank > end) break;
-      // Once the first items of a batch have begun, the others get some more time.
-      const std::uint32_t operation = request.asked.priority.operation;
-      const bool has_begun = operation != 0 && operation == entry.second->last_operation_;
-      if (request.arrived + request.demand.timeout <= (has_begun ? end - (end - now) / 3 : end))
-        late.push_back(std::move(waiting.extract(next++).mapped()));
+      if (request.arrived + request.demand.timeout <= end)
+        late.push_back(take(*entry.second, next++));
       else
         ++next;
     }
     return waiting.empty();
   });
-  size_ -= late.size();
   return late;
 }
 

@@ -64,7 +64,7 @@ void Gate::hold_request(Waiter waiter) {
   const Duration per_write = std::min(window.time_for(waiter.work), window.longest_pause());
   const bool is_large = waiter.work > window.size();
   const Duration timeout = waiter.deadline - waiter.arrived;
-  const Duration service = std::max(timeout / 2, 6 * per_write);
+  const Duration service = std::max(timeout / 2, (resource_ == Resource::link ? 1 : 6) * per_write);
   const Instant latest = planted(Bug::late_request_kept) ? waiter.deadline : waiter.deadline - service;
   const Instant order = waiter.arrived + (is_large ? timeout / 4 : Duration());
   requests_.emplace_hint(requests_.end(), order, Request{std::move(waiter), latest});

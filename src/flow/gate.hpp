@@ -62,6 +62,7 @@ class Gate {
 
   Resource resource() const { return resource_; }
   bool empty() const { return replication_.empty() && requests_.empty() && background_.empty(); }
+  bool has_requests() const { return !requests_.empty(); }
   bool has_background() const { return !background_.empty(); }
   /// Returns how long ago the next request has arrived. It may have waited at other gates before.
   Duration delay(Instant now) const {

@@ -65,21 +65,27 @@ void Window::expect_next_mark() {
 void Window::measure(const Mark& mark, Instant now) {
   const Duration latency = std::max<Duration>(now - mark.at, 1us);
   const Duration bounded = std::min(latency, limits_.base_max);
+  if (mark.ahead + in_flight() <= limits_.min / 8) idle_latency_ = bounded;
   // So little work cannot have caused the delay. Later work counts, since a disk may have committed it together.
   // A larger base widens the window, so only the smallest window may hold more than the minimum.
   const bool is_light = node_load_ != Load::light
                             ? mark.ahead <= limits_.min / 16
                             : mark.ahead + in_flight() <= (size_ == limits_.min ? 3 : 1) * limits_.min;
-  const bool has_slowed = is_light && latency > base() + delay() / 4;
+  const bool has_slowed = is_light && latency > unqueued() + delay() / 4;
   base_ = has_slowed ? bounded : std::min(base_.value_or(bounded), bounded);
   next_base_ = has_slowed ? bounded : std::min(next_base_.value_or(bounded), bounded);
 
   // The delivery rate. Without a queue the resource may be faster than that.
   const double rate = static_cast<double>(mark.ahead) / seconds_of(std::max(latency, now - mark.served_from));
-  const bool has_queued = latency > base() * 5 / 4 + limits_.delay / 8 || latency > base() + delay() / 2;
+  const bool has_queued = latency > unqueued() * 5 / 4 + limits_.delay / 8 || latency > unqueued() + delay() / 2;
   if (rate_ && rate > *rate_) {
-    if (mark.ahead >= size_ / 4) rate_ = rate;  // of less work, too much may have been done before the mark
-  } else if (has_queued && mark.ahead > 0) {
+    // Of little work, too much may have been done before the mark. But a window that is full of reservations has no
+    // more.
+    if (mark.ahead >= size_ / 4)
+      rate_ = rate;
+    else if (!has_queued && mark.load >= mark.ahead + size_ / 2)
+      rate_ = std::min(rate, 2 * *rate_);
+  } else if (has_queued && mark.ahead > (rate_ ? limits_.min / 16 : 0)) {  // less has waited for the work of others
     // Too little work to keep the resource busy through the base only bounds its rate, by the time in the queue.
     const bool was_idle = rate_ && mark.load < size_ / 2;
     const double most =
@@ -106,7 +112,7 @@ void Window::poll(Instant now) {
 
 void Window::resize(Instant now) {
   const auto size_for = [&](Duration queue, std::uint64_t ceiling) {
-    const double by_rate = rate_ ? *rate_ * seconds_of(base() + queue) / (now < draining_until_ ? 2 : 1) : ceiling;
+    const double by_rate = rate_ ? *rate_ * seconds_of(unqueued() + queue) / (now < draining_until_ ? 2 : 1) : ceiling;
     // A window never closes: without work it would measure nothing, and could not open again.
     return std::max(limits_.min, static_cast<std::uint64_t>(std::min<double>(by_rate, ceiling)));
   };

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -25,6 +26,7 @@ class Window {
     Duration delay{};  ///< tolerated in the queue; as much as the base, if that is longer
     /// Longer latencies work, but not at the resource's rate. The bound keeps a queue from passing as the base.
     Duration base_max = 300ms;
+    bool works_in_batches{};  ///< new work waits for the end of the present batch, as with group commit
   };
 
   explicit Window(const Limits& limits);
@@ -71,6 +73,8 @@ class Window {
 
   /// Returns the latency without a queue, or zero before the first measurement.
   Duration base() const { return base_.value_or(Duration()); }
+  /// Returns how long even the smallest batch takes, or zero if the resource does not work in batches.
+  Duration batch_time() const { return limits_.works_in_batches ? std::min(idle_latency_, base()) : Duration(); }
   /// Returns how long the resource needs for so much work, or zero while its rate is unknown.
   Duration time_for(std::uint64_t work) const;
   /// Returns the longest recent time between two signs of progress, up to half a second.
@@ -78,8 +82,8 @@ class Window {
   bool has_mark() const { return !marks_.empty(); }
   /// Returns for how long the oldest outstanding mark has waited, or zero.
   Duration backlog_age(Instant now) const { return marks_.empty() ? Duration() : now - marks_.front().at; }
-  /// Returns by how much that exceeds the base and the tolerated delay.
-  Duration excess_delay(Instant now) const { return backlog_age(now) - base() - delay(); }
+  /// Returns by how much that exceeds what the window is sized for.
+  Duration excess_delay(Instant now) const { return backlog_age(now) - unqueued() - delay(); }
   /// Returns when the last mark was set.
   Instant marked_at() const { return marked_at_; }
   /// Returns whether the oldest mark is long overdue, with no progress meanwhile.
@@ -96,6 +100,8 @@ class Window {
   };
 
   Duration delay() const { return std::max(limits_.delay, base()); }
+  /// Returns the longest latency that shows no queue.
+  Duration unqueued() const { return base() + batch_time(); }
   void measure(const Mark& mark, Instant now);
   void resize(Instant now);
   void expect_next_mark();
@@ -119,6 +125,7 @@ class Window {
   Instant ceiling_used_;
   std::optional<Duration> base_;
   std::optional<Duration> next_base_;  ///< the lowest latency of the present period
+  Duration idle_latency_{};            ///< of the last mark with next to no work around it
   Instant period_began_;
   Instant draining_until_;
 };

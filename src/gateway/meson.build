@@ -33,7 +33,7 @@ gateway_core_sound = static_library('gateway_core_sound',
   'operation/upload_token.cpp',
   'state/access.cpp', 'state/active_uploads.cpp', 'state/budget.cpp', 'state/user_limits.cpp',
   'guard/audit.cpp', 'guard/conceal.cpp', 'guard/guard.cpp',
-  'tasks/atomic_items.cpp', 'tasks/batch.cpp', 'tasks/collection_names.cpp', 'tasks/delete_range.cpp',
+  'tasks/atomic_items.cpp', 'tasks/collection_names.cpp', 'tasks/delete_range.cpp',
   'tasks/item_kind.cpp', 'tasks/one_step.cpp', 'tasks/other_kind.cpp', 'tasks/requests.cpp',
   'tasks/scheduler.cpp', 'tasks/task.cpp', 'tasks/idempotency_record.cpp', 'tasks/write_terms.cpp',
   'large/chunk_write.cpp', 'large/cleanup.cpp', 'large/commit.cpp', 'large/download.cpp', 'large/find_end.cpp',
@@ -41,7 +41,7 @@ gateway_core_sound = static_library('gateway_core_sound',
   'compat/older_export.cpp', 'compat/older_program.cpp',
   'channel.cpp', 'conversation.cpp', 'execute.cpp', 'execute_once.cpp',
   build_by_default: false, include_directories: src_include, dependencies: [port, fmt])
-gateway_planted = files('tasks/idempotent_write.cpp')
+gateway_planted = files('tasks/batch.cpp', 'tasks/idempotent_write.cpp')
 gateway_core_lib = static_library('gateway_core', gateway_planted,
   objects: gateway_core_sound.extract_all_objects(recursive: false),
   include_directories: src_include, dependencies: [port, fmt])

@@ -53,6 +53,9 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
   book.open(std::move(ring), boot.record(storage::ring_chain_record));
   reaches.set_usage(rooms.disk.usage());
   reaches.set_settings(reported_settings(config));
+  coordinator.on_idle_watch([this](port::ClientToken client, Instant now) {
+    entry.on_answered({client, port::ScanReply{}}, now);  // frees its share
+  });
 }
 
 void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port::Outbox& out) {

@@ -113,6 +113,8 @@ struct QueryRequest {
 /// Waits until items of a range have writes that `position` does not cover, and returns their present states in a
 /// ScanReply: a deleted item has no values, and the cursor is the next position. After the timeout there are no items.
 struct ItemWatchRequest {
+  static constexpr Duration default_timeout = 30s;
+
   ring::ItemRange range;  ///< forwards
   Bytes position{};       ///< empty: covers nothing
   bool from_now{};        ///< returns at once, with no items and a position that covers what a query would find

@@ -60,8 +60,9 @@ struct StorageAnswered {
 /// What decides a request's place in the queue of an overloaded node.
 struct Priority {
   std::uint64_t user{};        ///< a hash of the name; 0 without a login
-  std::uint32_t operation{};  ///< names an operation that may have several requests; else 0
-  std::uint32_t steps_done{};  ///< those of them that have succeeded
+  std::uint32_t steps_done{};  ///< the earlier requests of its operation that have succeeded
+  std::uint32_t steps_left{};  ///< so many like it begin once it has succeeded
+  bool is_patient{};  ///< its client states no timeout and does not retry, so the timeout begins after the wait
 };
 struct ClientAsked {
   ClientToken token;

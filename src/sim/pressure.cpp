@@ -174,8 +174,13 @@ class PressureTrial {
       load_.drain();
     }
     load.reads = reads;
+    load.watches = load.shape == Shape::collection && reads && random.chance(1, 2);
     return fmt::format("{}{} {} of {} bytes", load.atomic ? "atomic " : "",
-                       names.at(static_cast<std::size_t>(load.shape)), reads ? "reads" : "writes", load.value_bytes);
+                       names.at(static_cast<std::size_t>(load.shape)),
+                       load.watches ? "watches"
+                       : reads      ? "reads"
+                                    : "writes",
+                       load.value_bytes);
   }
 
   /// The most that any host has used so far.

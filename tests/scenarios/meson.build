@@ -141,20 +141,24 @@ endforeach
 foreach name, seed : {
   # A member returns, and its hints go out before the others have polled which protocol it speaks.
   'hints do not flood the link to a returning member': '1798900000072',
-  # Atomic writes at ten times the capacity of disks of 0.5 MB/s.
-  'atomic writes keep their goodput on very slow disks': '1798900000074',
-  # The first phase of an atomic write takes five times as long as the disk's queue.
-  'atomic writes keep their goodput on long links': '1798930001382',
-  # Accepts wait for over a second, first for links of 294 ms and then for the replicas' disks.
-  'an atomic round is not repeated behind its first copy': '1798981000542',
+  # Atomic writes at ten times the capacity of the disks.
+  'atomic writes keep their goodput on very slow disks': '138',
+  # The first phase of an atomic write takes much longer than the disk's queue.
+  'atomic writes keep their goodput on long links': '192',
+  # Accepts wait first for long links, and then for the replicas' disks.
+  'an atomic round is not repeated behind its first copy': '396',
+  # A busy disk, behind round trips of 294 ms, looks like one with slow syncs.
+  'a second user is served beside HTTP writes on long links': '1798981000542',
+  # The acknowledgement of a small mark waits behind large replies, which says nothing about the link's rate.
+  'no read is refused 3 s after an overload of long links': '7',
   # A replica freezes just before it would answer a forwarded write, with round trips of 287 ms.
   'a write is rerouted in time on long links': '1799124000977',
   # A write reaches a proposer whose disk has just begun to hang.
   'a proposer with a hanging disk passes a write on': '1798961001917',
   # Anti-entropy brings a lagging replica the proposals of the overload, over the links that new writes need.
-  'no write is refused 3 s after an overload of long links': '1799125001377',
+  'no write is refused 3 s after an overload of long links': '109',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
-  'a slow proposer still answers after a second one has refused': '318',
+  'a slow proposer still answers after a second one has refused': '240',
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach

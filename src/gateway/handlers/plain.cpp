@@ -41,14 +41,18 @@ void pack_exists(wire::Packer& packer, const Call&, const Outcome& reply) {
 
 Action decode_mget(Arguments& arguments, Options&) {
   op::Batch batch;
-  for (const BytesView key : arguments.items(protocol::keys))
+  const std::vector<BytesView> keys = arguments.items(protocol::keys);
+  batch.items.reserve(keys.size());
+  for (const BytesView key : keys)
     batch.items.emplace_back(op::Get{arguments.key(arguments.read_bytes(key, protocol::key))});
   return batch;
 }
 
 Action decode_mput(Arguments& arguments, Options& options) {
   op::Batch batch;
-  for (const BytesView item : arguments.items(protocol::items)) {
+  const std::vector<BytesView> items = arguments.items(protocol::items);
+  batch.items.reserve(items.size());
+  for (const BytesView item : items) {
     const auto parts = arguments.read_items(item, {.max = 3, .noun = "an item [key, value, context?]"});
     if (parts.size() < 2) {
       const std::string method = arguments.has(protocol::collection) ? "item.mput" : "kv.mput";

@@ -17,6 +17,7 @@ constexpr std::size_t concurrent_requests_max = 32;
 
 std::optional<Bytes> Job::run() {
   do {
+    connection_.channel.steps_done = steps_done_ += results_.size();
     for (auto& [tag, outcome] : std::exchange(results_, {})) {
       const Request request = std::move(*requests_.find(tag));
       requests_.erase(tag);
@@ -24,6 +25,7 @@ std::optional<Bytes> Job::run() {
     }
     if (!failure_) advance();
   } while (has_results());
+  connection_.channel.steps_done = 0;
   if (!idle()) return std::nullopt;
   Bytes encoded = failure_ ? Bytes() : reply();
   return failure_ ? error_reply(*failure_) : std::move(encoded);

@@ -73,6 +73,7 @@ class Job {
   std::optional<Error> failure_;
   std::size_t possible_writes_{};  ///< running, applied or in doubt
   std::size_t held_{};
+  std::uint32_t steps_done_{};
 };
 
 /// Checks a command's words, of which the first is in lower case, and returns its job.

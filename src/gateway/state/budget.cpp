@@ -19,8 +19,10 @@ std::size_t carried_by(const T& one) {
   if constexpr (std::same_as<T, op::Direct>) return payload_of(one.request);
   std::size_t size = 0;
   if constexpr (std::same_as<T, op::Batch>)
-    for (const auto& item : one.items)
-      if (const auto* put = std::get_if<op::Put>(&item)) size += put->value.size();
+    for (const auto& item : one.items) {
+      const auto* put = std::get_if<op::Put>(&item);
+      size += sizeof item + (put != nullptr ? put->value.size() : 0);
+    }
   return size;
 }
 

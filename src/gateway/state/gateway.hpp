@@ -61,7 +61,6 @@ struct Gateway {
   Access access{};
   UserLoads users{};
   wire::UnreferencedChunks unreferenced{};
-  std::uint32_t tasks_begun{};
   bool has_large_values{};  ///< an upload or a sweep has met one since the start
   std::uint64_t shed{};     ///< the requests refused for lack of memory, or after waiting on their connection
 

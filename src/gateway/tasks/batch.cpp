@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/planted.hpp"
 #include "base/request_name.hpp"
 #include "gateway/guard/guard.hpp"
 #include "gateway/tasks/atomic_items.hpp"
@@ -29,21 +30,25 @@ class BatchRun final : public Task::State {
   BatchRun(Task& task, op::Batch batch, const std::optional<IdempotencyKey>& key)
       : task_(task), items_(std::move(batch.items)), key_(key) {}
 
+  void begin() {
+    if (!awaits_admission_ || task_.announce(items_.size() - 1)) advance();
+  }
+
+ private:
+  static constexpr std::size_t window_max = 32;
+
   void advance() {
     for (; next_ < items_.size(); ++next_) {
       const auto* put = std::get_if<op::Put>(&items_[next_]);
       const bool reads = put == nullptr || key_ || reads_first(*put) || (put->tombstone && !put->context);
       if (reads && running_ > 0 && (running_ >= window_ || !task_.may_read())) return;
-      if (running_ > 0 && task_.guard().share().is_paced()) return;
+      if (running_ > 0 && (awaits_admission_ || task_.guard().share().is_paced())) return;
       // The steps before an idempotent write must not change the order of two writes of one key.
       if (key_ && put != nullptr && running_ > 0 && writes_of_key_.contains(put->key.token)) return;
       start(next_);
     }
     if (running_ == 0) task_.finish(Done{});
   }
-
- private:
-  static constexpr std::size_t window_max = 32;
 
   void start(std::size_t index) {
     auto* get = std::get_if<op::Get>(&items_[index]);
@@ -119,8 +124,11 @@ class BatchRun final : public Task::State {
   }
 
   void complete(std::size_t index, port::ClientReply&& reply) {
-    if (const auto* failure = std::get_if<port::Failure>(&reply))
+    const bool was_first = std::exchange(awaits_admission_, false) && index == 0;
+    if (const auto* failure = std::get_if<port::Failure>(&reply)) {
+      if (was_first && failure->error.code == ErrorCode::overloaded) return task_.fail(failure->error);
       timeouts_ += failure->error.code == ErrorCode::timed_out || failure->error.code == ErrorCode::in_doubt;
+    }
     --running_;
     window_ = std::min(window_ + 8, window_max);
     const auto* get = task_.signs() ? std::get_if<op::Get>(&items_[index]) : nullptr;
@@ -136,12 +144,15 @@ class BatchRun final : public Task::State {
   std::size_t running_ = 0;
   std::size_t window_ = 8;  ///< grows once replies have shown the size of the values
   std::size_t timeouts_ = 0;
+  /// A busy node admits or refuses the whole batch with its first item. To refuse each costs as much as to serve it.
+  bool awaits_admission_ = items_.size() > 1 && task_.gateway().free_requests <= 0 &&
+                           !planted(Bug::items_admitted_singly);
 };
 
 }  // namespace
 
 void run_batch(Task& task, op::Batch batch, const std::optional<IdempotencyKey>& key) {
-  task.make<BatchRun>(std::move(batch), key).advance();
+  task.make<BatchRun>(std::move(batch), key).begin();
 }
 
 }  // namespace starling::gateway

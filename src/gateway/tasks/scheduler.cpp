@@ -51,7 +51,8 @@ void Scheduler::write(BytesView bytes, bool last) {
 void Scheduler::send(port::ClientRequest&& request, Task::Step&& step) {
   const Charge charge = step.charge;
   waiting_ += step.purpose == Purpose::wait;
-  const port::Priority priority{guard_.share().user_id(), step.task->number_, step.task->steps_done_};
+  const port::Priority priority{guard_.share().user_id(), steps_done + step.task->steps_done_,
+                                std::exchange(step.task->steps_left_, 0), limits_.follows_node};
   requests_.emplace_back(steps_.emplace(std::move(step)), std::move(request), priority);
   hold(charge);
 }

@@ -95,6 +95,9 @@ class Scheduler {
   Gateway& gateway() const { return gateway_; }
   const ChannelLimits& limits() const { return limits_; }
 
+  /// Set this while you submit the later operations of one command. An overloaded node prefers those.
+  std::uint32_t steps_done{};
+
  protected:
   Scheduler(Gateway& gateway, Caller caller, Receiver& receiver, const ChannelLimits& limits);
   ~Scheduler();
@@ -121,8 +124,9 @@ class Scheduler {
   /// Sends the only request of an admitted operation, and returns the call that its result will have.
   Call& send_single(const Operation& operation, std::uint64_t tag, auto&& request, std::size_t from_client) {
     const std::uint64_t id = singles_.emplace(operation, tag);
-    const Asked& asked = requests_.emplace_back(id | single_bit, std::forward<decltype(request)>(request),
-                                                port::Priority{guard_.share().user_id()});
+    const Asked& asked =
+        requests_.emplace_back(id | single_bit, std::forward<decltype(request)>(request),
+                               port::Priority{guard_.share().user_id(), steps_done, 0, limits_.follows_node});
     Single& single = *singles_.find(id);
     single.charge = gateway_.budget.note_request(asked.request, payload_of(asked.request), from_client);
     hold(single.charge);

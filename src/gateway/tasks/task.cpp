@@ -185,6 +185,20 @@ bool Task::reserve(std::size_t bytes) {
   return true;
 }
 
+bool Task::announce(std::size_t steps) {
+  // Bounds the memory of the operations that wait. A connection's only operation may always wait.
+  constexpr std::int64_t waiting_steps_max = 100'000;
+  if (gateway().free_requests < -waiting_steps_max && scheduler_.in_flight() > 0) {
+    const std::string cause = gateway().overload_message();
+    ++gateway().shed;
+    fail({ErrorCode::overloaded, cause.empty() ? "too many batches wait at this node: try again" : cause, 250});
+    return false;
+  }
+  steps_left_ = static_cast<std::uint32_t>(steps);
+  gateway().free_requests -= steps_left_;
+  return true;
+}
+
 bool Task::may_read() const { return scheduler_.may_read(); }
 
 Result<> Task::admit_output(std::size_t bytes) const { return scheduler_.admit_output(bytes); }

@@ -71,6 +71,9 @@ class Task {
   bool admit(std::size_t bytes);
   /// Returns whether another read of unknown size may start.
   bool may_read() const;
+  /// Has the node admit the next request together with so many more, which the task sends once that has succeeded.
+  /// Fails the task and returns false if too many wait already.
+  bool announce(std::size_t steps);
   /// Fails with OVERLOADED if the client cannot be given further values.
   Result<> admit_output(std::size_t bytes = 0) const;
 
@@ -120,7 +123,7 @@ class Task {
   std::size_t held_{};
   std::size_t steps_{};  ///< in flight
   std::uint32_t steps_done_{};
-  std::uint32_t number_ = ++gateway().tasks_begun;
+  std::uint32_t steps_left_{};
   Bytes body_;
   std::size_t body_taken_{};
   std::size_t body_wanted_ = 1;

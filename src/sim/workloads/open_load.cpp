@@ -13,7 +13,6 @@
 namespace starling::sim {
 namespace {
 
-constexpr std::size_t load_batch_keys = 8;
 constexpr std::size_t load_pipeline_reads = 4;
 constexpr std::size_t load_collections = 7;
 
@@ -116,15 +115,18 @@ gateway::Operation OpenLoad::gateway_operation(const ring::Key& key) {
   };
   if (config_.shape == Shape::batch) {
     op::Batch batch;
-    for (std::size_t item = 0; item < load_batch_keys; ++item) {
-      const ring::Key next = key_of((requests_.size() - 1) * load_batch_keys + item);
+    for (std::size_t item = 0; item < config_.batch_keys; ++item) {
+      const ring::Key next = key_of((requests_.size() - 1) * config_.batch_keys + item);
       config_.reads ? batch.items.emplace_back(op::Get{next}) : batch.items.emplace_back(op::Put{next, draw_value()});
     }
     return make(config_.reads ? "kv.mget" : "kv.mput", std::move(batch));
   }
   if (!config_.reads) return make(config_.shape == Shape::scan ? "kv.put" : "item.put", op::Put{key, draw_value()});
   if (config_.shape == Shape::scan) return make("kv.scan", op::Scan{.limit = 40});
-  return make("item.query", op::Query{.range = {ring::collection_prefix("", key.collection())}, .packs = true});
+  const Bytes collection = ring::collection_prefix("", key.collection());
+  if (!config_.watches) return make("item.query", op::Query{.range = {collection}, .packs = true});
+  // Equal watches would share their reads.
+  return make("item.watch", op::WatchItems{.range = {collection, fmt::format("a{}", requests_.size())}});
 }
 
 void OpenLoad::begin() {

@@ -28,8 +28,8 @@ class OpenLoad {
   enum class Shape : std::uint8_t {
     key,
     overwrite,
-    lease,       ///< takes an atomic key with a TTL, and renews it
-    batch,       ///< of eight keys
+    lease,  ///< takes an atomic key with a TTL, and renews it
+    batch,
     collection,  ///< queries a page, or writes an item
     scan,        ///< a page of the bucket, or writes a key
     redis,       ///< a pipeline of four reads, or one write
@@ -42,9 +42,11 @@ class OpenLoad {
     std::size_t value_bytes{};
     Duration timeout{};
     Shape shape{};
-    bool atomic{};                       ///< of Shape::key
-    bool reads{};                        ///< the keys are only read
-    bool mixed{};                        ///< of Shape::key: each kind of read and write is sent in turn
+    bool atomic{};   ///< of Shape::key
+    bool reads{};    ///< the keys are only read
+    bool mixed{};    ///< of Shape::key: each kind of read and write is sent in turn
+    bool watches{};  ///< of Shape::collection: the page is that of a new watch
+    std::size_t batch_keys = 8;
     std::size_t keys = SIZE_MAX;         ///< are used in turn
     std::size_t connections = SIZE_MAX;  ///< nothing is sent while so many requests wait
     Bytes bucket{};                      ///< of the shapes without the gateway, as is the next

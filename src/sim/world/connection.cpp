@@ -33,6 +33,7 @@ class GatewayConnection final : public gateway::Receiver, public std::enable_sha
 
   void start(gateway::Operation operation, ReplyObserver observer = {}) {
     observer_ = std::move(observer);
+    gateway_->free_requests = host_.free_requests();
     channel_.submit(std::move(operation));
     poll();
     if (finished_) host_.agenda().after(50us, [self = shared_from_this()] { self->report(); });

@@ -24,6 +24,14 @@ struct Overloaded {
     load.config().hosts = {0, 1, 2};
   }
 
+  /// Makes the event loops good for so many requests a second.
+  void limit_loops(std::uint64_t capacity) {
+    const std::uint64_t before = world.host(0).loop_units();
+    load.offer(capacity / 3, 3s);
+    const auto units = static_cast<Duration::rep>(world.host(0).loop_units() - before);
+    for (HostIndex host = 0; host < world.hosts(); ++host) world.host(host).limit_loop(Duration(1s) / units);
+  }
+
   void limit_disks(std::uint64_t rate) {
     for (HostIndex host = 0; host < world.hosts(); ++host) world.host(host).disk().speed().rate = rate;
   }
@@ -47,7 +55,7 @@ struct Overloaded {
 
   /// Offers ten times the capacity. Half of the capacity must succeed, nearly all other requests must be refused as
   /// overloaded, and all must succeed again 5 s after the load has fallen.
-  void check_with_capacity(std::uint64_t capacity, Verdict& verdict, std::uint64_t done_per_timeout = 4) {
+  void check_with_capacity(std::uint64_t capacity, Verdict& verdict) {
     constexpr std::uint64_t seconds = 8;
     load.offer(capacity / 3, 3s);
     load.offer(10 * capacity, 6s);
@@ -66,7 +74,7 @@ struct Overloaded {
     const std::string outcome = fmt::format("{} of {} succeed, {} time out, and {} fail after the overload", done,
                                             capacity * seconds, timed_out, failed_later);
     if (done < capacity * seconds / 2 || failed_later != 0) verdict.report("goodput", 0, outcome);
-    if (timed_out > done / done_per_timeout) verdict.report("refusals", 0, outcome);
+    if (timed_out > done / 4) verdict.report("refusals", 0, outcome);
   }
 
   World world;
@@ -96,8 +104,27 @@ std::vector<Violation> large_atomic_replies() {
   Verdict verdict;
   Overloaded cluster({.value_bytes = 16'000, .atomic = true, .keys = 301});
   cluster.read_over_links(160'000);
-  cluster.check_with_capacity(90, verdict, 10);  // six links carry ten values each, and a third of the reads needs none
+  cluster.check_with_capacity(90, verdict);  // six links carry ten values each, and a third of the reads needs none
+
+  // The entry has admitted many reads when the links become narrow.
+  Overloaded narrowed({.value_bytes = 16'000, .atomic = true, .keys = 301});
+  narrowed.read_over_links(100'000'000);
+  narrowed.load.offer(3000, 3s);
+  narrowed.limit_links(160'000);
+  narrowed.load.offer(3000, 1s);
+  const Duration backlog = narrowed.world.network().links().busy_until(0, 1) - narrowed.world.now();
+  if (backlog > 2s) verdict.report("bounded queues", 0, fmt::format("a link is {} ms behind", backlog / 1ms));
   return verdict.take();
+}
+
+/// The quorums do not need that link, so the entry admits all writes.
+std::vector<Violation> writes_beside_a_narrow_link() {
+  Overloaded cluster({.value_bytes = 4000});
+  cluster.world.network().links().limit(0, 1, 160'000);
+  cluster.load.offer(600, 10s);
+  const Duration backlog = cluster.world.network().links().busy_until(0, 1) - cluster.world.now();
+  if (backlog <= 2s) return {};
+  return {{"bounded queues", fmt::format("the link is {} ms behind", backlog / 1ms)}};
 }
 
 std::vector<Violation> reads_on_slow_cpus() {
@@ -106,11 +133,43 @@ std::vector<Violation> reads_on_slow_cpus() {
   for (const bool atomic : {false, true}) {
     Overloaded cluster({.value_bytes = 256, .atomic = atomic});
     cluster.load.config().reads = true;
-    const std::uint64_t before = cluster.world.host(0).loop_units();
-    cluster.load.offer(capacity / 3, 3s);
-    const auto units = static_cast<Duration::rep>(cluster.world.host(0).loop_units() - before);
-    for (const HostIndex host : {0U, 1U, 2U}) cluster.world.host(host).limit_loop(Duration(1s) / units);
+    cluster.limit_loops(capacity);
     cluster.check_with_capacity(capacity, verdict);
+  }
+  return verdict.take();
+}
+
+std::vector<Violation> batches_on_slow_cpus() {
+  Verdict verdict;
+  for (const bool reads : {false, true}) {
+    Overloaded cluster({.value_bytes = 8, .shape = OpenLoad::Shape::batch, .reads = reads, .batch_keys = 100});
+    cluster.limit_loops(12);
+    cluster.check_with_capacity(12, verdict);
+  }
+  return verdict.take();
+}
+
+std::vector<Violation> watches_on_slow_cpus() {
+  Verdict verdict;
+  Overloaded cluster({.value_bytes = 256, .shape = OpenLoad::Shape::collection, .watches = true, .keys = 301});
+  cluster.load.offer(301, 2s);
+  cluster.load.config().reads = true;
+  cluster.limit_loops(60);
+  cluster.check_with_capacity(60, verdict);
+  return verdict.take();
+}
+
+/// The disks are idle, but each commit takes 100 ms.
+std::vector<Violation> bursts_on_slow_syncs() {
+  Verdict verdict;
+  for (const bool atomic : {false, true}) {
+    Overloaded cluster({.value_bytes = 100, .atomic = atomic});
+    for (const HostIndex host : {0U, 1U, 2U}) cluster.world.host(host).disk().speed().commit_min = 100ms;
+    cluster.load.offer(10, 1s);
+    cluster.load.offer(atomic ? 50'000 : 375'000, 20ms);
+    cluster.load.drain();
+    if (const auto failed = std::ranges::count(cluster.load.requests(), false, &OpenLoad::Request::is_done))
+      verdict.report("refusals", 0, fmt::format("{} of {} writes fail", failed, cluster.load.requests().size()));
   }
   return verdict.take();
 }
@@ -210,8 +269,9 @@ std::vector<Violation> downloads_of_cold_chunks() {
   cluster.load.drain();
   std::size_t done = 0, cut_short = 0;
   for (const OpenLoad::Request& request : cluster.load.requests() | std::views::drop(first)) {
-    done += request.is_done() ? 1 : 0;
-    cut_short += request.error && request.error->message.contains("cut short") ? 1 : 0;
+    const bool is_late = request.is_done() && request.ended > request.began + 5s;  // the libraries have given up
+    done += request.is_done() && !is_late ? 1 : 0;
+    cut_short += is_late || (request.error && request.error->message.contains("cut short")) ? 1 : 0;
   }
   if (cut_short > done / 20) verdict.report("goodput", 0, fmt::format("{} are done, {} cut short", done, cut_short));
   return verdict.take();
@@ -229,12 +289,15 @@ std::vector<Violation> pressure_seeds() {
 
 constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::disk_not_limited, "refusals", "a disk takes 250 ms for each value", large_values_on_slow_disks},
-    {Bug::link_not_limited, "goodput", "the load exceeds the links' rate", pressure_seeds<Pressure::link>},
+    {Bug::link_not_limited, "bounded queues", "one link is too narrow for the writes", writes_beside_a_narrow_link},
     {Bug::requests_not_limited, "goodput", "reads exceed the event loops' rate", reads_on_slow_cpus},
     {Bug::tenants_share_queue, "fair share", "another user floods", [] { return beside_a_flood({.user = 7}); }},
     {Bug::renewal_waits, "fair share", "a lock's holder floods",
      [] { return beside_a_flood({.shape = OpenLoad::Shape::lease}); }},
     {Bug::later_step_waits, "goodput", "downloads exceed the disks' rate", downloads_of_cold_chunks},
+    {Bug::items_admitted_singly, "goodput", "batches exceed the event loops' rate", batches_on_slow_cpus},
+    {Bug::watches_not_limited, "goodput", "watches exceed the event loops' rate", watches_on_slow_cpus},
+    {Bug::writes_start_slowly, "refusals", "a burst meets disks with slow syncs", bursts_on_slow_syncs},
     {Bug::loop_not_limited, "bounded queues", "writes exceed a lone node's rate", writes_on_a_slow_cpu},
     {Bug::reads_not_limited, "fair share", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
@@ -242,7 +305,7 @@ constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::hung_replica_awaited, "availability", "a replica hangs", pressure_seeds<Pressure::hung_replica>},
     {Bug::hot_key_not_limited, "goodput", "receipts make each round of a hot key slower", hot_atomic_keys},
     {Bug::slow_disk_called_hung, "refusals", "a disk takes 250 ms for each value", large_values_on_slow_disks},
-    {Bug::replies_not_limited, "refusals", "large replies exceed the links' rate", large_atomic_replies},
+    {Bug::replies_not_limited, "bounded queues", "large replies exceed the links' rate", large_atomic_replies},
     {Bug::small_reads_not_limited, "goodput", "small reads exceed the links' rate", [] { return small_reads(10); }},
     {Bug::round_sent_twice, "bulk", "a link takes seconds for one atomic value", slow_atomic_rounds},
     {Bug::large_round_restarted, "bulk", "a disk takes up to 15 s for one atomic value", atomic_values_on_slow_disks},

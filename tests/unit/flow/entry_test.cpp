@@ -64,6 +64,20 @@ TEST_CASE_FIXTURE(EntryScene, "a burst that can finish within its timeout is not
   CHECK(refusals().empty());
 }
 
+TEST_CASE_FIXTURE(EntryScene, "a saturated processor runs few reads at once, although it is never late") {
+  const auto most_at_once = [&] {
+    for (int request = 0; request < 10'000; ++request) ask(get(""));
+    std::size_t most = 0;
+    for (; !running.empty(); run_turn(1us)) most = std::max(most, running.size());
+    return most;
+  };
+  control.set_cpu_saturated(true);
+  CHECK(most_at_once() < 600);
+  control.set_cpu_saturated(false);
+  CHECK(most_at_once() > 1024);
+  CHECK(refusals().empty());
+}
+
 TEST_CASE_FIXTURE(EntryScene, "a request begins with the time that it has left, or is refused for the real cause") {
   for (int request = 0; request < 5000; ++request) ask(get(""));
   const Instant arrived = now;
@@ -128,7 +142,7 @@ TEST_CASE_FIXTURE(EntryScene, "a full queue refuses the tenant that fills it, an
   CHECK(refused > 5000);
   ask(get("light"));
   CHECK(refusals().size() == refused);
-  CHECK(entry.free_requests() == 0);
+  CHECK(entry.free_requests() < -30'000);
 }
 
 }  // namespace

@@ -41,6 +41,34 @@ TEST_CASE("a window keeps a resource busy and its queue short, at any rate and r
     }
 }
 
+TEST_CASE("a few bytes that have waited behind the work of others do not shrink the window") {
+  Window window(limits);
+  saturate(window, 100, 1ms);
+  window.mark(1'000'000, Instant{10s});
+  window.on_reached(1'000'000, Instant{10'100ms});
+  const std::uint64_t size = window.size();
+  window.on_sent(10);
+  window.mark(1'000'001, Instant{11s});
+  window.on_reached(1'000'001, Instant{11'500ms});
+  CHECK(window.size() >= size);
+}
+
+TEST_CASE("a window that is full of reservations grows while its resource is fast") {
+  Window window(limits);
+  window.on_sent(100);
+  window.mark(1, Instant{});
+  window.on_reached(1, Instant{500ms});
+  REQUIRE(window.size() == limits.min);
+  window.reserve(900);
+  for (std::uint64_t number = 2; number < 12; ++number) {
+    const Instant now{1s * number};
+    window.on_sent(125);
+    window.mark(number, now);
+    window.on_reached(number, now + 1ms);
+  }
+  CHECK(window.size() > limits.min);
+}
+
 TEST_CASE("short bursts on a long link that is mostly idle do not shrink the window") {
   constexpr std::uint64_t per_ms = 100, burst = 100 * per_ms;
   Window window(limits);
