@@ -34,6 +34,7 @@ Result<> ItemWatches::add(port::WaitingWatch watch, State state, Instant now, po
   } else {
     key.position = state.request.position;
     schedule_.add(key, watch, now, std::move(state));
+    schedule_.set_admitted(key);
   }
   arm_timer(out);
   return {};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -34,6 +35,7 @@ class WatchSchedule {
     std::vector<WaitingWatch> watches{};  ///< in order of arrival
     std::size_t covered{};                ///< so many arrived before the read in flight; 0 if there is none
     Instant next_read = never;
+    bool is_counted{};  ///< its read in flight counts against `reads_max`
 
     bool is_idle(Instant now) const { return covered == 0 && now < next_read; }
   };
@@ -53,6 +55,8 @@ class WatchSchedule {
     ++count_;
     schedule(key, group, read_by);
   }
+  /// Lets a group's next read begin beyond `reads_max`, because flow control has admitted it.
+  void set_admitted(const Key& key) { admitted_.push_back(key); }
   /// Removes a group that is not reading, and returns it.
   Group take(const Key& key) {
     Group group = std::move(groups_.extract(key).mapped());
@@ -80,17 +84,19 @@ class WatchSchedule {
 
   /// Returns when begin_read() has a group.
   std::optional<Instant> due() const {
-    if (schedule_.empty() || groups_.size() - schedule_.size() >= reads_max_) return std::nullopt;
+    if (schedule_.empty() || (admitted_.empty() && counted_reads_ >= reads_max_)) return std::nullopt;
     return schedule_.begin()->first;
   }
   /// Returns a group whose read is to begin now.
   std::optional<Key> begin_read(Instant now) {
+    while (!admitted_.empty()) {
+      Key key = std::move(admitted_.front());
+      admitted_.pop_front();
+      if (const Group* group = find(key); group != nullptr && group->covered == 0 && group->next_read <= now)
+        return begin_read_of(std::move(key), false);
+    }
     if (due().value_or(never) > now) return std::nullopt;
-    Key key = std::move(schedule_.extract(schedule_.begin()).value().second);
-    Group& group = groups_.at(key);
-    group.covered = group.watches.size();
-    group.next_read = never;
-    return key;
+    return begin_read_of(schedule_.begin()->second, true);
   }
 
   struct Read {
@@ -104,6 +110,7 @@ class WatchSchedule {
     constexpr Duration portion_pause = 50ms;
     Group& group = groups_.at(key);
     ensure(group.covered > 0, "a group has one read at a time");
+    counted_reads_ -= std::exchange(group.is_counted, false) ? 1 : 0;
     std::size_t answers_left = std::max<std::size_t>(1, portion_bytes / (1 + read.bytes));
     std::vector<WaitingWatch> waiting;
     for (std::size_t i = 0; i < group.watches.size(); ++i) {
@@ -133,6 +140,15 @@ class WatchSchedule {
   }
 
  private:
+  Key begin_read_of(Key key, bool is_counted) {
+    Group& group = groups_.at(key);
+    schedule_.erase({std::exchange(group.next_read, never), key});
+    group.covered = group.watches.size();
+    group.is_counted = is_counted;
+    counted_reads_ += is_counted ? 1 : 0;
+    return key;
+  }
+
   /// Has the group read by this time at the latest.
   void schedule(const Key& key, Group& group, Instant at) {
     schedule_.erase({group.next_read, key});
@@ -141,6 +157,8 @@ class WatchSchedule {
   }
 
   std::size_t reads_max_;
+  std::size_t counted_reads_{};
+  std::deque<Key> admitted_;
   std::map<Key, Group> groups_;
   std::set<std::pair<Instant, Key>> schedule_;  ///< of the groups without a read in flight
   std::size_t count_{};

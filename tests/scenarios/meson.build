@@ -147,6 +147,8 @@ foreach name, seed : {
   'atomic writes keep their goodput on long links': '192',
   # Accepts wait first for long links, and then for the replicas' disks.
   'an atomic round is not repeated behind its first copy': '396',
+  # More watches begin in one round trip than a node lets wake at once.
+  'new watches keep their goodput on long links': '1900000010604',
   # A busy disk, behind round trips of 294 ms, looks like one with slow syncs.
   'a second user is served beside HTTP writes on long links': '1798981000542',
   # The acknowledgement of a small mark waits behind large replies, which says nothing about the link's rate.
