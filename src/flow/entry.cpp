@@ -209,7 +209,8 @@ void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) co
   }
   const bool is_needless =
       now >= lane.held_since + 4 * delay_target && lane.mean_latency < 3 * queues_.round_trip + delay_target;
-  if (is_needless) lane.limit += lane.limit / 8;
+  // A queue shows only a round trip later.
+  if (is_needless) lane.limit += lane.limit / static_cast<std::uint64_t>(8 + queues_.round_trip / Control::tick_period);
   if (!has_progressed) lane.limit += increment_min / 2;
   lane.limit = std::min(lane.limit, limit_max);
 }

@@ -230,8 +230,9 @@ class PressureTrial {
       factor = std::min<std::uint64_t>(factor, 4);
     }
     // Some work precedes a refusal: the loop takes each request or item, and a download reads its manifest.
+    // An atomic read has only five events here, so at four times the capacity its arrivals take most of the loops.
     if (kind_ == Pressure::cpu && (load.reads || load.shape == OpenLoad::Shape::batch))
-      factor = std::min<std::uint64_t>(factor, 4);
+      factor = std::min<std::uint64_t>(factor, load.atomic ? 2 : 4);
     if (load.value_bytes > world_.host(0).gateway()->inline_bytes_max) factor = 2;
     limit_to(capacity, is_cold);
     if (load.shape == OpenLoad::Shape::redis)
