@@ -183,35 +183,28 @@ class PressureTrial {
                        load.value_bytes);
   }
 
-  /// The most that any host has used so far.
-  struct Use {
-    std::uint64_t loop_units{}, written{}, reads{}, sent{};
-  };
-  Use use() {
-    Use use{.sent = world_.network().counts().bytes / (replicas * (replicas - 1))};
-    for (HostIndex host = 0; host < replicas; ++host) {
-      use.loop_units = std::max(use.loop_units, world_.host(host).loop_units());
-      use.written = std::max(use.written, world_.host(host).disk().counts().written);
-      use.reads = std::max(use.reads, world_.host(host).disk().counts().reads);
-    }
-    return use;
+  /// Returns how much a host has used of the resource under pressure.
+  std::uint64_t use_of(HostIndex host, bool is_cold) {
+    if (kind_ == Pressure::link) return world_.network().counts().bytes / (replicas * (replicas - 1));
+    if (kind_ == Pressure::cpu) return world_.host(host).loop_units();
+    return is_cold ? world_.host(host).disk().counts().reads : world_.host(host).disk().counts().written;
   }
 
-  /// Measures what so many requests use, and makes the resource good for that in each second.
+  /// Measures what so many requests use at the busiest host, and makes the resource good for that in each second.
   void limit_to(std::uint64_t capacity, bool is_cold) {
-    const Use before = use();
+    std::array<std::uint64_t, replicas> before{};
+    for (HostIndex host = 0; host < replicas; ++host) before.at(host) = use_of(host, is_cold);
     load_.offer(capacity / 3, 3s);
     load_.drain();
-    const Use after = use();
-    if (kind_ == Pressure::link) narrow_links(after.sent - before.sent);
+    std::uint64_t used = 0;
+    for (HostIndex host = 0; host < replicas; ++host) used = std::max(used, use_of(host, is_cold) - before.at(host));
+    if (kind_ == Pressure::link) return narrow_links(used);
     for (HostIndex host = 0; host < replicas; ++host) {
       DiskSpeed& speed = world_.host(host).disk().speed();
       if (kind_ == Pressure::cpu)
-        world_.host(host).limit_loop(Duration(1s) / static_cast<Duration::rep>(after.loop_units - before.loop_units));
-      else if (is_cold)
-        speed.read_rate = after.reads - before.reads;
-      else if (kind_ == Pressure::disk)
-        speed.rate = after.written - before.written;
+        world_.host(host).limit_loop(Duration(1s) / static_cast<Duration::rep>(used));
+      else
+        (is_cold ? speed.read_rate : speed.rate) = used;
     }
   }
 
@@ -230,9 +223,8 @@ class PressureTrial {
       factor = std::min<std::uint64_t>(factor, 4);
     }
     // Some work precedes a refusal: the loop takes each request or item, and a download reads its manifest.
-    // An atomic read has only five events here, so at four times the capacity its arrivals take most of the loops.
     if (kind_ == Pressure::cpu && (load.reads || load.shape == OpenLoad::Shape::batch))
-      factor = std::min<std::uint64_t>(factor, load.atomic ? 2 : 4);
+      factor = std::min<std::uint64_t>(factor, 4);
     if (load.value_bytes > world_.host(0).gateway()->inline_bytes_max) factor = 2;
     limit_to(capacity, is_cold);
     if (load.shape == OpenLoad::Shape::redis)
@@ -259,7 +251,7 @@ class PressureTrial {
       return request.is_done() && *request.ended >= from && *request.ended < to &&
              *request.ended <= request.began + call_timeout + 4 * round_trip_;
     }));
-    const std::string story =
+    std::string story =
         fmt::format("{} {} were done at {} times a capacity for {}", done, requests, factor, in(to - from, capacity));
     result_.log += result_.log.empty() ? "" : story + "\n";
     check("goodput", 2 * done >= in(to - from, capacity), [&] { return story; });

@@ -57,7 +57,8 @@ endforeach
 
 test('system typescript', python, args: files('typescript_test.py'),
   kwargs: deep_system_test + {'suite': ['system', 'deep', 'typescript'], 'depends': [kvnode, kvcli]})
-test('system budget', python, args: files('budget_test.py'), priority: 1, kwargs: deep_system_test + {'depends': kvnode})
+# Alone, because a node that waits for the processor takes fewer commands of a pipeline at once.
+test('system budget', python, args: files('budget_test.py'), is_parallel: false, kwargs: deep_system_test + {'depends': kvnode})
 test('system openapi client', python, args: files('openapi_client_test.py'), kwargs: deep_system_test + {'depends': kvnode})
 test('system link load', python, args: files('link_load_test.py'), kwargs: prerelease_test)
 test('system help examples', python, args: [files('reference_test.py'), 'Examples'], kwargs: deep_system_test)
