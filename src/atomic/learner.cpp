@@ -49,6 +49,7 @@ bool Learner::take(const ring::Key& key, Job& job, port::EarlierRead earlier, St
   const Instant deadline = job.deadline;
   reads_.emplace(id, id, key, std::move(job), earlier, step.view.ring.version(partition), peer);
   keys_.emplace(key.token);
+  ++reads_by_peer_[peer];
   const port::Ticket ticket{port::Room::atomic, id.value};
   if (earlier.digest != 0)
     flow::submit_read(ticket, storage::GetDigest{partition, key}, deadline, step.out);
@@ -62,10 +63,17 @@ NodeId Learner::choose_peer(PartitionId partition, const Step& step) const {
   const std::uint32_t own_vote = tally.bit(step.self);
   ensure(own_vote != 0, "only a replica reads a key");
   if (tally.voters().size() == 1) return step.self;
+  // Under overload all peers are late in turn, and the one that was late last says little.
+  const bool is_overloaded = flow::hedge_backoff(step.view) != Duration();
+  const auto reads_with = [&](NodeId node) { return reads_by_peer_.contains(node) ? reads_by_peer_.at(node) : 0; };
   NodeId peer;
   for (const NodeId node : tally.voters()) {
     if (node == step.self || !tally.unasked(node) || !can_confirm(node, step.view)) continue;
     if (!tally.suffice(own_vote | tally.bit(node)) && !planted(Bug::learned_from_minority)) continue;
+    if (is_overloaded) {
+      if (!peer || reads_with(node) < reads_with(peer)) peer = node;
+      continue;
+    }
     peer = node;
     if (peer != proposer_.slow_peer()) break;
   }
@@ -142,6 +150,7 @@ void Learner::give_to_proposer(Read& read, Step& step) {
 void Learner::end(Read& read) {
   read_budget_.release(read.job.bytes);
   keys_.erase(read.key.token);
+  --reads_by_peer_[read.peer];
   reads_.erase(read.id, read);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <variant>
 
@@ -79,6 +80,7 @@ class Learner {
   Budget question_budget_;
   IdTable<wire::RequestId, Read> reads_;
   IdTable<Token, std::monostate> keys_;  ///< of the reads
+  std::map<NodeId, std::size_t> reads_by_peer_;
   IdTable<wire::RequestId, Question> questions_;
   Duration latency_{};  ///< of confirmations, smoothed
 };

@@ -71,7 +71,8 @@ bool Proposer::waits_at_gate(Instance& instance, std::uint64_t value_bytes, Step
   const Tally tally(step.view.ring, step.partition_of(instance.key), step.self, Tally::Quorum::majority);
   const auto suffice = [&](std::uint32_t votes) { return tally.suffice(votes); };
   const Job& first = instance.batch.front();
-  const flow::Control::Write write{work, first.arrived, first.deadline, first.operation.renews_lease()};
+  const flow::Control::Write write{work, first.arrived, first.deadline, first.operation.renews_lease(),
+                                   first.from != step.self};
   const auto callback = [&] { return wait_for_turn(instance, value_bytes, step); };
   if (!flow->admit_write(write, tally.voters(), suffice, callback, step.view)) return true;
   instance.admitted = true;

@@ -227,7 +227,7 @@ bool Control::may_overtake(const Write& write, const Gate& gate, Instant now) {
   constexpr std::uint64_t work_max = 1024;
   constexpr Duration time_left_min = 1s, interval = 10ms, burst = 10 * interval;
   const bool is_light = write.renews_lease || (has_waiting_requests_ && write.deadline - now >= time_left_min);
-  Instant& paid_until = overtaking_paid_until_[write.renews_lease ? 1 : 0];
+  Instant& paid_until = overtaking_paid_until_[write.renews_lease ? 2 : (write.is_forwarded ? 1 : 0)];
   if (!is_light || write.work > work_max || gate.window.is_stalled(now) || paid_until > now + burst) return false;
   paid_until = std::max(paid_until, now) + interval;
   return true;

@@ -77,6 +77,7 @@ class Control {
     Instant arrived;  ///< when this node began the request
     Instant deadline;
     bool renews_lease{};
+    bool is_forwarded{};  ///< it has passed the Entry of another node
   };
   /// Returns whether a write may begin: the disk has space, and `suffice` holds for the bits of the `replicas` that
   /// have space. Otherwise the write waits at a gate, with the Waiter::then that `make_callback` returns. It must ask
@@ -201,7 +202,7 @@ class Control {
   Duration hedge_delay_{};
   bool has_waiting_requests_{};
   bool is_cpu_saturated_{};
-  std::array<Instant, 2> overtaking_paid_until_;  ///< by other writes, and by renewals
+  std::array<Instant, 3> overtaking_paid_until_;  ///< by the writes of own clients, of others, and by renewals
 };
 
 bool Control::admit_write(const Write& write, std::span<const NodeId> replicas, const auto& suffice,

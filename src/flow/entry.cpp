@@ -217,7 +217,7 @@ void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) co
 
 /// A write may take several commits of a slow disk. Its gates show a shortage much sooner, unless the peers are far.
 void Entry::grow_while_gates_are_open(Lane& lane, Duration delay) const {
-  if (planted(Bug::writes_start_slowly) || queues_.round_trip > queues_.commit) return;
+  if (planted(Bug::writes_start_slowly) || queues_.commit < std::max(queues_.round_trip, Control::tick_period)) return;
   if (queues_.has_closed_gate || std::max(delay, queues_.of_writes.delay) >= delay_target / 4) return;
   if (lane.mean_latency > 3 * (queues_.round_trip + queues_.commit) + delay_target) return;
   const auto ticks = static_cast<std::uint64_t>(1 + queues_.round_trip / Control::tick_period);
@@ -260,7 +260,9 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
     lane.worst_latency -= std::min<Duration>(lane.worst_latency / 16, 10ms);
     const auto kind = static_cast<RequestKind>(index);
     const Control::Queue queue = queue_of(kind, now);
-    if (!lane.queue.empty() || (lane.requests >= crowd_min && queue.delay >= delay_target / 2)) {
+    const bool is_crowded = (lane.requests >= crowd_min && queue.delay >= delay_target / 2) ||
+                            (lane.requests >= 32 * crowd_min && queue.delay >= delay_target / 8);
+    if (!lane.queue.empty() || is_crowded) {
       hedge_delay = std::max({hedge_delay, 2 * lane.mean_latency, 3 * queue.delay, Control::tick_period});
       hedges_delayed_until_ = now + 2 * lane.mean_latency + delay_target;
     }

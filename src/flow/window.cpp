@@ -78,13 +78,11 @@ void Window::measure(const Mark& mark, Instant now) {
   // The delivery rate. Without a queue the resource may be faster than that.
   const double rate = static_cast<double>(mark.ahead) / seconds_of(std::max(latency, now - mark.served_from));
   const bool has_queued = latency > unqueued() * 5 / 4 + limits_.delay / 8 || latency > unqueued() + delay() / 2;
-  if (rate_ && rate > *rate_) {
-    // Of little work, too much may have been done before the mark. But a window that is full of reservations has no
-    // more.
-    if (mark.ahead >= size_ / 4)
-      rate_ = rate;
-    else if (!has_queued && mark.load >= mark.ahead + size_ / 2)
-      rate_ = std::min(rate, 2 * *rate_);
+  if (rate_ && !has_queued && mark.load >= mark.ahead + size_ / 4) {
+    // Reservations fill the window, and keep the resource from showing its rate.
+    rate_ = std::clamp(static_cast<double>(mark.load) / seconds_of(latency), *rate_, 2 * *rate_);
+  } else if (rate_ && rate > *rate_) {
+    if (mark.ahead >= size_ / 4) rate_ = rate;  // of less work, too much may have been done before the mark
   } else if (has_queued && mark.ahead > (rate_ ? limits_.min / 16 : 0)) {  // less has waited for the work of others
     // Too little work to keep the resource busy through the base only bounds its rate, by the time in the queue.
     const bool was_idle = rate_ && mark.load < size_ / 2;

@@ -149,6 +149,10 @@ foreach name, seed : {
   'an atomic round is not repeated behind its first copy': '396',
   # More watches begin in one round trip than a node lets wake at once.
   'new watches keep their goodput on long links': '1900000010604',
+  # Hedged reads would fill links that just suffice for the load.
+  'a second user is served beside reads that fill long links': '1900000012891',
+  # The other nodes forward writes that have lost no time, and could use up the right to pass a closed gate.
+  'a second user is served by a busy proposer': '1900000011416',
   # A busy disk, behind round trips of 294 ms, looks like one with slow syncs.
   'a second user is served beside HTTP writes on long links': '1798981000542',
   # The acknowledgement of a small mark waits behind large replies, which says nothing about the link's rate.
