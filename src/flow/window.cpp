@@ -78,8 +78,8 @@ void Window::measure(const Mark& mark, Instant now) {
   // The delivery rate. Without a queue the resource may be faster than that.
   const double rate = static_cast<double>(mark.ahead) / seconds_of(std::max(latency, now - mark.served_from));
   const bool has_queued = latency > unqueued() * 5 / 4 + limits_.delay / 8 || latency > unqueued() + delay() / 2;
-  if (rate_ && !has_queued && mark.load >= mark.ahead + size_ / 4) {
-    // Reservations fill the window, and keep the resource from showing its rate.
+  if (rate_ && !has_queued && !limits_.works_in_batches && mark.load >= mark.ahead + size_ / 4) {
+    // Reservations fill the window, and keep the resource from showing its rate. A batch would hide a queue.
     rate_ = std::clamp(static_cast<double>(mark.load) / seconds_of(latency), *rate_, 2 * *rate_);
   } else if (rate_ && rate > *rate_) {
     if (mark.ahead >= size_ / 4) rate_ = rate;  // of less work, too much may have been done before the mark
