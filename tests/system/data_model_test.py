@@ -94,18 +94,25 @@ class Applications(harness.SystemTest):
     def test_a_retried_overwrite_that_a_crash_has_made_the_node_forget_leaves_newer_values(self):
         node = self.lone_node()
         client = self.enterContext(starling.Client(addresses([node]), timeout=60))
-        client.put("k", "old", replace=True)
-        node.freeze()
-        with self.assertRaises(starling.InDoubt) as caught:
-            client.put("k", "retried", replace=True, timeout=0.3)
-        node.thaw()
-        self.wait_until(lambda: client.get("k") == b"retried")
-        client.put("k", "new", replace=True)
-        node.kill()
-        node.start("ready:")
+
+        def retry_after(key, later_values):
+            client.put(key, "old", replace=True)
+            node.freeze()
+            with self.assertRaises(starling.InDoubt) as caught:
+                client.put(key, "retried", replace=True, timeout=0.3)
+            node.thaw()
+            self.wait_until(lambda: client.get(key) == b"retried")
+            for value in later_values:
+                client.put(key, value, replace=True)
+            node.kill()
+            node.start("ready:")
+            client.put(key, "retried", replace=True, request_id=caught.exception.request_id, timeout=3)
+
+        retry_after("named", ["new"])  # the new value names the write that it has replaced
+        self.assertEqual(client.get("named"), b"new")
         with self.assertRaisesRegex(starling.InDoubt, "do not remember|another attempt"):
-            client.put("k", "retried", replace=True, request_id=caught.exception.request_id, timeout=3)
-        self.assertEqual(client.get("k"), b"new")
+            retry_after("forgotten", ["new", "newest"])
+        self.assertEqual(client.get("forgotten"), b"newest")
 
     def test_asyncio_has_the_same_calls(self):
         async def use(nodes):
