@@ -157,10 +157,11 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
     outcome.record = state.issue(outcome.filled.context, random_, site_);
     causal::add_retry_record(outcome.filled, outcome.record, request, hlc, found_nothing);
   }
+  const bool is_written = !outcome.repeated;  // other replicas may have the sibling of an earlier attempt
   outcome.repeated &= put.base.empty() && !outcome.record.actor;  // the join and the record must be stored
   if (outcome.repeated) return outcome;
   if (outcome.filled.siblings.size() > 1) causal::remove_obsolete_touches(outcome.filled, outcome.dot);
-  if (put.names_replaced) replaced_.name_replaced(outcome.filled, outcome.dot);
+  if (put.names_replaced && is_written) replaced_.name_replaced(outcome.filled, outcome.dot);
   replaced_.settle(outcome.filled);
   replaced_.spill(slot.life, put.key, outcome.filled);
   return outcome;

@@ -141,6 +141,20 @@ FOR_EACH_DISK("a stranded attempt that a link has read goes at the sink when the
   CHECK(causal::live_dots(sink.get("a")) == std::vector{last});
 }
 
+FOR_EACH_DISK("a retry that finds its first attempt leaves that sibling as it is") {
+  auto [stranded, sink, peer] = LinkedShards();
+  storage::Put old = peer.put_command("a", "old");
+  old.sibling.request = single_write | 1;
+  storage::Put attempt = peer.put_command("a", "new");
+  attempt.context = ask<storage::PutAnswer>(peer, old).context;
+  attempt.sibling.request = single_write | 2;
+  attempt.recorded = attempt.names_replaced = true;
+  const auto first = ask<storage::PutAnswer>(stranded, attempt);
+  attempt.base = first.object;
+  REQUIRE(ask<storage::PutAnswer>(peer, attempt).dot == first.dot);
+  CHECK(*peer.get("a").find(first.dot) == *stranded.get("a").find(first.dot));
+}
+
 FOR_EACH_DISK("two retried overwrites that have replaced each other leave one value, at both sites") {
   auto [stranded, sink, peer] = LinkedShards();
   for (LinkedStore* replica : {&stranded, &peer}) join_site(*replica, source_site);

@@ -169,6 +169,10 @@ foreach name, seed : {
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
+# The retry's read brings its first attempt, which removes a value and a touch at the retry's replica.
+test('a retry does not change the sibling of its first attempt', kvsim, args: ['--all-options', '--seed', '1910000000825'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # Each of a site's two replicas made the other forget that their Merkle trees differ.
 test('two replicas drop the values that a resync has missed', kvsim, args: ['--sites', '--seed', '1799200000855'],
   suite: ['scenarios', 'deep', 'sites'], timeout: 300)
