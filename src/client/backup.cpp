@@ -29,6 +29,7 @@ void Backup::read(std::uint32_t partition, std::string_view cursor, const ReadOp
   auto call =
       client_.impl_->new_call(protocol::method("backup.read"), {std::uint64_t{partition}}, options, options.timeout);
   call->token = token_within(partition, partitions_);
+  call->avoids_proposer = true;
   call->request.add(protocol::cursor, cursor);
   call->request.add(protocol::limit, protocol::limit.max);
   call->request.add(protocol::backup_format, 4U);
@@ -47,6 +48,7 @@ void Backup::read_ranges(std::uint32_t partition, std::string_view ranges, std::
   auto call = client_.impl_->new_call(protocol::method("backup.read_ranges"), {std::uint64_t{partition}}, options,
                                       options.timeout);
   call->token = token_within(partition, partitions_);
+  call->avoids_proposer = true;
   call->request.add(protocol::token_ranges, ranges);
   call->request.add(protocol::cursor, cursor);
   call->request.add(protocol::limit, protocol::limit.max);

@@ -40,6 +40,9 @@ struct Call {
   std::optional<WriteSession> session;  ///< set if `request` lacks a request id; the dispatcher fills in both
   std::optional<Instant> watch_until;   ///< of a watch; each attempt adds the time left to `request`
   bool renews_lease{};                  ///< it goes before the other calls that wait for a node
+  /// It begins at the second replica. The first proposes atomic values, and its own copies do not show that they are
+  /// chosen, so another replica would have to read them too.
+  bool avoids_proposer{};
   /// Given the reader of a result, or what ended it.
   std::move_only_function<void(api::Result<wire::Reader>)> finish;
 

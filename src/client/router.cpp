@@ -169,7 +169,8 @@ Endpoint* Router::best_connected(const Call& call) {
   if (candidates_.size() <= call.attempts) out_of_nodes_ = true;
   const auto is_doubted = [](const Endpoint* endpoint) { return endpoint->is_doubted(); };
   if (!std::ranges::all_of(candidates_, is_doubted)) std::erase_if(candidates_, is_doubted);
-  const std::uint32_t turn = call.attempts - (call.target == Target::proposer ? call.lost : 0);
+  const std::uint32_t turn =
+      call.attempts - (call.target == Target::proposer ? call.lost : 0) + (call.avoids_proposer ? 1 : 0);
   return candidates_.empty() ? nullptr : candidates_[turn % candidates_.size()];
 }
 
