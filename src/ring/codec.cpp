@@ -186,6 +186,7 @@ Result<Ring> decode_ring(BytesView bytes) {
     if (parts.policy.allows(Feature::incarnations)) read_history(in, parts);
     if (!in.finished()) read_slices(in, parts.members);
   }
+  in.require(parts.policy.allows(Feature::awaited_leavers) || std::ranges::none_of(parts.members, &Member::is_awaited));
   if (!in.finished()) return fail(ErrorCode::malformed, "malformed ring");
   auto ring = Ring::make(std::move(parts));
   if (!ring) return fail(ErrorCode::malformed, "malformed ring: " + ring.error().message);

@@ -267,6 +267,15 @@ TEST_CASE("bytes that were damaged are refused, or are another ring's") {
   }));
 }
 
+TEST_CASE("a ring with one flipped bit is refused, or has exactly those bytes") {
+  const Bytes whole = encode(changing(Stage::read_new));
+  for (std::size_t bit = 0; bit < 8 * whole.size(); ++bit) {
+    Bytes damaged = whole;
+    damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
+    if (const auto ring = decode_ring(damaged)) CHECK_MESSAGE(encode(*ring) == damaged, "bit " << bit);
+  }
+}
+
 TEST_CASE("every shortening of a ring's bytes is malformed, and so is one byte more") {
   for (const Bytes& bytes : {encode(ring_of(members_in_zones(4, 2), 8, 3)), encode(changing(Stage::read_old))}) {
     for (std::size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_ring(BytesView(bytes).substr(0, size)));
