@@ -211,6 +211,7 @@ enum class Bug : std::uint8_t {
   items_admitted_singly,
   watches_not_limited,
   writes_start_slowly,
+  far_reads_hedged,
   renewal_waits,
   loop_not_limited,
   reads_not_limited,

@@ -66,7 +66,7 @@ Progress PageReader::begin_round(storage::Scan scan, Method method, Step& step, 
   if (method == Method::confirm) round_->confirmers = *needed - 1;
   if (method == Method::broadcast)
     while (const auto place = round_->asking.next(step)) ask(*place, step);
-  step.wake_after(step.config.hedge_ceiling + flow::hedge_backoff(step.view));
+  wake_when_late(step);
   return ask_more(step);
 }
 
@@ -85,8 +85,12 @@ Progress PageReader::ask_more(Step& step) {
 Progress PageReader::ask_to_confirm(Step& step) {
   for (; round_->confirmers > 0; --round_->confirmers)
     if (const auto place = round_->asking.next(step)) ask(*place, step);
-  step.wake_after(step.config.hedge_ceiling + flow::hedge_backoff(step.view));
+  wake_when_late(step);
   return ask_more(step);
+}
+
+void PageReader::wake_when_late(Step& step) const {
+  step.wake_after(round_->asking.replicas().hedge_ceiling(step) + flow::hedge_backoff(step.view));
 }
 
 std::vector<NodeId> PageReader::answered() const {
@@ -192,8 +196,7 @@ Progress PageReader::on_late(Step& step) {
   if (asking.won()) return Progress::waiting;
   if (asking.should_restart()) return Progress::next_stage;
   if (const auto place = asking.next(step)) ask(*place, step);
-  if (asking.anybody_left() || asking.rings_differ())
-    step.wake_after(step.config.hedge_ceiling + flow::hedge_backoff(step.view));
+  if (asking.anybody_left() || asking.rings_differ()) wake_when_late(step);
   return Progress::waiting;
 }
 

@@ -68,6 +68,7 @@ class PageReader {
   void ask(std::uint32_t place, Step& step);
   Progress ask_more(Step& step);
   Progress ask_to_confirm(Step& step);
+  void wake_when_late(Step& step) const;
   Result<> add_page(storage::ScanAnswer page, const ring::Ring& ring);
   Progress take(std::uint32_t place, Result<storage::ScanAnswer> page, Step& step);
   Progress failed(std::uint32_t place, ErrorCode why, Step& step);

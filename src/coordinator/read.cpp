@@ -249,8 +249,9 @@ bool Read::hedges_in_full(const Step& step) const {
 
 Duration Read::hedge_delay(const Step& step) const {
   // By the measure of small values most chunks would be late, and read twice.
-  if (key_.kind == ring::KeyKind::chunk) return step.config.hedge_ceiling;
   const Duration p95 = step.read_latency.of(attempt_->asked_remote).p95();
+  if (key_.kind == ring::KeyKind::chunk || p95 == step.config.hedge_ceiling)
+    return attempt_->full.replicas().hedge_ceiling(step);
   if (attempt_->remote == 0 || attempt_->asked_remote) return p95;
   // At the p95, one read in twenty would leave a healthy zone.
   const auto next = attempt_->full.peek(step);

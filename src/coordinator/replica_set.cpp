@@ -79,6 +79,15 @@ std::optional<std::uint32_t> ReplicaSet::place_of(NodeId node) const {
   return std::nullopt;
 }
 
+Duration ReplicaSet::hedge_ceiling(const Step& step) const {
+  if (step.view.flow == nullptr || planted(Bug::far_reads_hedged)) return step.config.hedge_ceiling;
+  std::optional<Duration> nearest;
+  for (const NodeId node : nodes())
+    if (const Duration round_trip = step.view.flow->round_trip(node); round_trip != Duration())
+      nearest = std::min(nearest.value_or(round_trip), round_trip);
+  return std::max(step.config.hedge_ceiling, nearest.value_or(Duration()) * 5 / 4);
+}
+
 std::uint32_t ReplicaSet::places_of(std::span<const NodeId> list) const {
   std::uint32_t places = 0;
   for (const NodeId node : list)

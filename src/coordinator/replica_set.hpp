@@ -43,6 +43,8 @@ class ReplicaSet {
   bool contains(NodeId node) const { return place_of(node).has_value(); }
   /// The places of those of a list that are in this set, a bit for each.
   std::uint32_t places_of(std::span<const NodeId> list) const;
+  /// Returns Config::hedge_ceiling, or more if no peer can answer that soon: every read would then be hedged.
+  Duration hedge_ceiling(const Step& step) const;
 
  private:
   /// Moves each peer ahead of those whose latency is much higher.

@@ -263,6 +263,7 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::items_admitted_singly, "items_admitted_singly", "each item of a batch is refused alone", needs_history},
     {Bug::watches_not_limited, "watches_not_limited", "watches that find changes are all admitted", needs_history},
     {Bug::writes_start_slowly, "writes_start_slowly", "the limit of writes grows only as they end", needs_history},
+    {Bug::far_reads_hedged, "far_reads_hedged", "a read is hedged before any peer can answer", needs_history},
     {Bug::renewal_waits, "renewal_waits", "the renewal of a lock waits behind other writes", needs_history},
     {Bug::loop_not_limited, "loop_not_limited", "requests begin however late the event loop is", needs_history},
     {Bug::reads_not_limited, "reads_not_limited", "reads go to the disk however many wait there", needs_history},

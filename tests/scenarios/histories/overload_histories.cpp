@@ -55,7 +55,7 @@ struct Overloaded {
 
   /// Offers ten times the capacity. Half of the capacity must succeed, nearly all other requests must be refused as
   /// overloaded, and all must succeed again 5 s after the load has fallen.
-  void check_with_capacity(std::uint64_t capacity, Verdict& verdict) {
+  void check_with_capacity(std::uint64_t capacity, Verdict& verdict, std::uint64_t successes_per_timeout = 4) {
     constexpr std::uint64_t seconds = 8;
     load.offer(capacity / 3, 3s);
     load.offer(10 * capacity, 6s);
@@ -74,7 +74,7 @@ struct Overloaded {
     const std::string outcome = fmt::format("{} of {} succeed, {} time out, and {} fail after the overload", done,
                                             capacity * seconds, timed_out, failed_later);
     if (done < capacity * seconds / 2 || failed_later != 0) verdict.report("goodput", 0, outcome);
-    if (timed_out > done / 4) verdict.report("refusals", 0, outcome);
+    if (timed_out > done / successes_per_timeout) verdict.report("refusals", 0, outcome);
   }
 
   World world;
@@ -104,7 +104,8 @@ std::vector<Violation> large_atomic_replies() {
   Verdict verdict;
   Overloaded cluster({.value_bytes = 16'000, .atomic = true, .keys = 301});
   cluster.read_over_links(160'000);
-  cluster.check_with_capacity(90, verdict);  // six links carry ten values each, and a third of the reads needs none
+  // Six links carry ten values each, and a third of the reads needs none.
+  cluster.check_with_capacity(90, verdict, /*successes_per_timeout=*/10);
 
   // The entry has admitted many reads when the links become narrow.
   Overloaded narrowed({.value_bytes = 16'000, .atomic = true, .keys = 301});
@@ -166,12 +167,25 @@ std::vector<Violation> bursts_on_slow_syncs() {
     Overloaded cluster({.value_bytes = 100, .atomic = atomic});
     for (const HostIndex host : {0U, 1U, 2U}) cluster.world.host(host).disk().speed().commit_min = 100ms;
     cluster.load.offer(10, 1s);
-    cluster.load.offer(atomic ? 50'000 : 375'000, 20ms);
+    cluster.load.offer(atomic ? 50'000 : 500'000, 20ms);
     cluster.load.drain();
     if (const auto failed = std::ranges::count(cluster.load.requests(), false, &OpenLoad::Request::is_done))
       verdict.report("refusals", 0, fmt::format("{} of {} writes fail", failed, cluster.load.requests().size()));
   }
   return verdict.take();
+}
+
+/// The round trip is longer than the ceiling of the hedge delay.
+std::vector<Violation> reads_over_long_links() {
+  Overloaded cluster({.value_bytes = 8, .reads = true});
+  for (const HostIndex from : {0U, 1U, 2U})
+    for (const HostIndex to : {0U, 1U, 2U}) cluster.world.network().links().slow_down(from, to, 140ms);
+  cluster.load.offer(300, 15s);
+  const std::uint64_t before = cluster.world.host(0).noticed(port::NoticeKind::read_hedged);
+  cluster.load.offer(300, 10s);
+  const std::uint64_t hedged = cluster.world.host(0).noticed(port::NoticeKind::read_hedged) - before;
+  if (hedged <= 100) return {};
+  return {{"goodput", fmt::format("{} of a node's 1,000 reads are hedged", hedged)}};
 }
 
 /// Gossip and health checks wait in the same loop.
@@ -298,6 +312,7 @@ constexpr std::array overloads = std::to_array<PlantedHistory>({
     {Bug::items_admitted_singly, "goodput", "batches exceed the event loops' rate", batches_on_slow_cpus},
     {Bug::watches_not_limited, "goodput", "watches exceed the event loops' rate", watches_on_slow_cpus},
     {Bug::writes_start_slowly, "refusals", "a burst meets disks with slow syncs", bursts_on_slow_syncs},
+    {Bug::far_reads_hedged, "goodput", "the round trip takes 280 ms", reads_over_long_links},
     {Bug::loop_not_limited, "bounded queues", "writes exceed a lone node's rate", writes_on_a_slow_cpu},
     {Bug::reads_not_limited, "fair share", "reads exceed the disks' rate", pressure_seeds<Pressure::disk>},
     {Bug::late_request_kept, "goodput", "the load exceeds the disks' rate", pressure_seeds<Pressure::disk>},
