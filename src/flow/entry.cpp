@@ -25,6 +25,9 @@ double ratio_of(Duration one, Duration other) {
 
 bool returns_pages(RequestKind kind) { return kind == RequestKind::listing || kind == RequestKind::watch; }
 
+/// The values of waiting requests are charged to the gateway's budget. All of a node's watches may arrive at once.
+std::size_t waiting_max(RequestKind kind) { return kind == RequestKind::watch ? 100'000 : 32'768; }
+
 /// Returns the cost to assume for the replies of a tenant that has had none yet.
 std::uint64_t first_reply_cost(RequestKind kind) {
   return kind == RequestKind::chunk ? ring::chunk_bytes : (returns_pages(kind) ? 16 : 2) * access_cost;
@@ -45,7 +48,7 @@ bool Entry::admit(port::ClientAsked& asked, Duration default_timeout, Instant no
   }
   start_measuring(now, out);
   FairQueue::Request request{std::move(asked), *demand, now};
-  if (lane.queue.has_space_for(tenant) || demand->kind == RequestKind::watch) {  // watches have a bound of their own
+  if (lane.queue.has_space_for(tenant, waiting_max(demand->kind))) {
     lane.queue.push(tenant, std::move(request));
     lane.had_waiting = true;
     ++waiting_;
@@ -136,12 +139,12 @@ void Entry::start_measuring(Instant now, port::Outbox& out) {
 Control::Queue Entry::queue_of(RequestKind kind, Instant now) const {
   const bool only_reads = kind == RequestKind::read || returns_pages(kind);
   Control::Queue queue = only_reads ? queues_.of_reads : queues_.of_writes;
-  // Requests that are faster than the queue do not pass it.
-  const Duration waited =
-      std::max(lanes_[static_cast<std::size_t>(kind)].worst_latency - queues_.round_trip, Duration());
+  // Requests that are faster than the queue do not pass it. A read waits for this node's disk during its round trip.
+  const Duration latency = lanes_[static_cast<std::size_t>(kind)].worst_latency;
+  const Duration waited = std::max(latency - queues_.round_trip, Duration());
   const Control::Queue& slowest = queues_.of_slowest_link;
   if (only_reads && slowest.delay > queue.delay && waited >= slowest.delay / 2) queue = slowest;
-  queue.delay = std::min(queue.delay, waited);
+  queue.delay = std::min(queue.delay, only_reads && queue.resource == Resource::disk ? latency : waited);
   const Duration for_cpu = planted(Bug::loop_not_limited) ? Duration() : loop_passes * control_.loop_delay(now);
   return for_cpu > queue.delay ? Control::Queue{for_cpu, Resource::cpu} : queue;
 }
@@ -212,7 +215,6 @@ void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) co
   // A queue shows only a round trip later.
   if (is_needless) lane.limit += lane.limit / static_cast<std::uint64_t>(8 + queues_.round_trip / Control::tick_period);
   if (!has_progressed) lane.limit += increment_min / 2;
-  lane.limit = std::min(lane.limit, limit_max);
 }
 
 /// A write may take several commits of a slow disk. Its gates show a shortage much sooner, unless the peers are far.
@@ -221,7 +223,7 @@ void Entry::grow_while_gates_are_open(Lane& lane, Duration delay) const {
   if (queues_.has_closed_gate || std::max(delay, queues_.of_writes.delay) >= delay_target / 4) return;
   if (lane.mean_latency > 3 * (queues_.round_trip + queues_.commit) + delay_target) return;
   const auto ticks = static_cast<std::uint64_t>(1 + queues_.round_trip / Control::tick_period);
-  lane.limit = std::min(lane.limit + lane.limit / ticks, limit_max);
+  lane.limit += lane.limit / ticks;
 }
 
 void Entry::poll() {
@@ -275,6 +277,7 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
     load = std::max(load, lane.limit >= limit_initial ? Window::Load::heavy : Window::Load::waiting);
     grow_if_nothing_is_short(lane, queue.delay, now);
     if (kind == RequestKind::write) grow_while_gates_are_open(lane, queue.delay);
+    lane.limit = std::min(lane.limit, limit_max_of(kind));
 
     const auto late = lane.queue.take_late(now, [&](const Demand& demand) { return time_needed(lane, demand); });
     waiting_ -= late.size();

@@ -22,8 +22,7 @@ void FairQueue::reorder(Tenant& tenant, std::uint64_t load) {
   order_.insert(std::move(entry));
 }
 
-bool FairQueue::has_space_for(const Tenant& tenant) const {
-  constexpr std::size_t requests_max = 32'768;  // their values are charged to the gateway's budget
+bool FairQueue::has_space_for(const Tenant& tenant, std::size_t requests_max) const {
   return size_ < requests_max || tenant.waiting_.size() * order_.size() < requests_max;
 }
 

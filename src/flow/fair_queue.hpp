@@ -49,7 +49,7 @@ class FairQueue {
   }
 
   /// Returns false if the queue is full, and the tenant has at least its share of it.
-  bool has_space_for(const Tenant& tenant) const;
+  bool has_space_for(const Tenant& tenant, std::size_t requests_max) const;
   void push(Tenant& tenant, Request&& request);
   /// These two require that the queue is not empty.
   Tenant& next_tenant() const { return *order_.begin()->second; }

@@ -11,7 +11,6 @@
 #include "sim/apart.hpp"
 #include "sim/mutants.hpp"
 #include "sim/pressure.hpp"
-#include "support/known_fault.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -92,8 +91,7 @@ TEST_CASE("every other planted bug is caught by a history that leads up to it") 
 }
 
 TEST_CASE("a second user is served when cold reads on long links begin to exceed the disks' rate") {
-  check_known_fault("a tenth of the second user's requests fail as the overload begins",
-                    run_under_pressure({.seed = 1900000020036}).violations.empty());
+  CHECK(run_under_pressure({.seed = 1900000020036}).violations.empty());
 }
 
 TEST_CASE("small reads beyond the links' rate are refused early with any seed") {

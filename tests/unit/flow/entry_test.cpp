@@ -64,6 +64,12 @@ TEST_CASE_FIXTURE(EntryScene, "a burst that can finish within its timeout is not
   CHECK(refusals().empty());
 }
 
+TEST_CASE_FIXTURE(EntryScene, "the watches that wait for their turn are bounded") {
+  for (int request = 0; request < 101'000; ++request)
+    ask({{++last_token}, port::ItemWatchRequest{.range = {ring::collection_prefix("", "c")}}, {}});
+  CHECK(refusals().size() == 1000 - running.size());
+}
+
 TEST_CASE_FIXTURE(EntryScene, "a saturated processor runs few reads at once, although it is never late") {
   const auto most_at_once = [&] {
     for (int request = 0; request < 10'000; ++request) ask(get(""));
@@ -72,7 +78,7 @@ TEST_CASE_FIXTURE(EntryScene, "a saturated processor runs few reads at once, alt
     return most;
   };
   control.set_cpu_saturated(true);
-  CHECK(most_at_once() < 600);
+  CHECK(most_at_once() <= 512);
   control.set_cpu_saturated(false);
   CHECK(most_at_once() > 1024);
   CHECK(refusals().empty());
