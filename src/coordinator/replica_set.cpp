@@ -32,6 +32,9 @@ ReplicaSet ReplicaSet::of_reads(const Step& step, PartitionId partition, bool re
   if (view.owed != nullptr && !view.owed->empty()) set.put_last([&](NodeId node) { return view.is_behind(node); });
   if (view.slow_disks != nullptr && !view.slow_disks->empty())
     set.put_last([&](NodeId node) { return view.has_slow_disk(node); });
+  // The delay of hedges follows the latency, so each wait for a replica that hangs would lengthen the next one.
+  if (flow::hedge_backoff(view) != Duration())
+    set.put_last([&](NodeId node) { return view.flow->hangs(node, view.now); });
   return set;
 }
 
