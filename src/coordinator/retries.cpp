@@ -13,7 +13,7 @@ namespace {
 
 /// Ages and timestamps are both rounded to milliseconds.
 constexpr std::uint64_t rounding_ms = 2;
-/// An absent key proves nothing to an older retry: its tombstone may have been reaped by former owners.
+/// An absent key proves nothing to an older retry: owners of an older release may have reaped its tombstone.
 constexpr std::uint64_t absence_trusted_ms = 60'000;
 
 }  // namespace

@@ -207,6 +207,7 @@ struct MergePage {
   Boxed<ReapedDots> reaped{};            ///< the sender's
   /// A link leaves no hints, so such pulls are routine: the partition stays verified unless it lacks a reaped delete.
   bool follows_link{};
+  std::uint64_t now_ms{};  ///< since 1970; stands for the times of the tombstones that only the sender has reaped
 };
 
 /// Keeps a hint: we owe `target` the present state of this key. Durable when answered.

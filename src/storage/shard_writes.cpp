@@ -256,6 +256,7 @@ void Shard::adopt_pulled(const MergePage& page) {
   if (!own.covers(*page.seen, reaped.items)) ++slot.missed_deletes;
   const bool misses_deletes = !own.covers(*page.seen, reaped.of_replicas());
   if (misses_deletes) changes_.forget(page.partition);
+  if (misses_deletes) reaped_ms_ = std::max(reaped_ms_, page.now_ms);
   if (misses_deletes && site_)  // the peer has deferred these dots
     slot.uncompared.join(page.seen->intersection(causal::aliases_of(own.without(*page.seen))));
   if (!own.covers(*page.seen)) {

@@ -21,7 +21,8 @@ struct WriteMemory {
   bool replaced{};  ///< an attempt was replaced here, or the row has the write's retry record
   /// For so long the replica has forgotten no replacement of the write. Unset if no id was asked for.
   std::optional<std::uint64_t> remembered_ms{};
-  std::uint64_t reaped_ms{};  ///< when the newest tombstone that it has reaped was written, since 1970
+  /// Since 1970. No later tombstone has been reaped, either here or by a replica whose partition came here.
+  std::uint64_t reaped_ms{};
   /// For so long the key's context has covered no new write that the replica has not received, and whose request id it
   /// therefore does not know. Valid only with the full state.
   std::uint64_t received_ms{};

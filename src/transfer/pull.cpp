@@ -130,6 +130,7 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
   merging_since_ = step.view.now;
   if (planted(Bug::seen_joined_before_rows)) step.store(storage::MergePage{share_.second, {}, *promised_});
   storage::MergePage page{share_.second, {}, at_end_ ? promised_ : std::nullopt, manner_.purpose == Purpose::transfer};
+  page.now_ms = step.view.time.latest.value_or(step.view.time.earliest).unix_ms;
   if (auto reaped = storage::decode_reaped_dots(reply.reaped)) {
     page.reaped = Boxed(*std::move(reaped));
     page.follows_link = !page.transferred && !lists_held_ && !step.view.ring.policy().sites.links.empty();

@@ -463,6 +463,22 @@ FOR_EACH_DISK("the feed names a reaped delete while the cache has it, and otherw
   CHECK_FALSE(changed_keys(store, first.seen, {.registers_only = true}).lacks_deletes);
 }
 
+FOR_EACH_DISK("a new owner tells retries that its partition's tombstones may have been reaped until it arrived") {
+  LinkedStore former, next(storage::Durability::full, 8);
+  const auto transfer = [&](std::uint64_t now_ms) {
+    const auto page = ask<storage::ScanUnseenAnswer>(former, lacking({}));
+    ask<storage::Done>(next, storage::MergePage{here, filled(page), page.seen, true, {}, page.reaped, false, now_ms});
+    next.crash();
+    return ask<storage::GetAnswer>(next, storage::Get{here, named("k"), /*write_id=*/1}).write.reaped_ms;
+  };
+  REQUIRE(former.put("k", "value"));
+  CHECK(transfer(5000) == 0);
+  remove(former, "k");
+  build(former);
+  REQUIRE(reap(former, {}).reaped == 1);
+  CHECK(transfer(7000) == 7000);
+}
+
 TEST_CASE("the cache of changes vouches only for what it has not evicted") {
   storage::ChangeCache cache(1000);
   causal::Seen seen;

@@ -169,6 +169,14 @@ foreach name, seed : {
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
+# A read waits for a replica that hangs, which delays the next hedge, and so on.
+test('reads avoid a replica that hangs while hedges are delayed', kvsim, args: ['--all-options', '--seed', '1920000000581'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
+# The key's replicas have all changed since its tombstone was reaped.
+test('a repeat does not revive a value that former owners have deleted', kvsim,
+  args: ['--all-options', '--seed', '1920000001304'], suite: ['scenarios', 'deep'], timeout: 300)
+
 # The retry's read brings its first attempt, which removes a value and a touch at the retry's replica.
 test('a retry does not change the sibling of its first attempt', kvsim, args: ['--all-options', '--seed', '1910000000825'],
   suite: ['scenarios', 'deep'], timeout: 300)
