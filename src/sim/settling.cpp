@@ -199,6 +199,12 @@ bool Settling::identify_joiners() {
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     const auto status = status_of(host);
     if (!status || std::ranges::none_of(status->problems, advises_it)) continue;
+    for (const port::MemberInfo& member : status->members) {
+      const auto joiner = std::ranges::find(status->waiting, member.update.peer, &port::WaitingJoiner::peer);
+      if (!member.in_ring || joiner == status->waiting.end()) continue;
+      const std::vector<port::NodeName> nodes{{to_string(member.update.node), {}}, {to_string(joiner->node), {}}};
+      return world_.ask(host, port::ChangeRequest{port::ChangeRequest::Kind::replace, nodes}).has_value();
+    }
     port::ChangeRequest join{.kind = port::ChangeRequest::Kind::join, .nodes = {}, .timeout = {}};
     for (const auto& joiner : status->waiting) join.nodes.push_back({to_string(joiner.node), {}});
     return world_.ask(host, join).has_value();

@@ -177,6 +177,10 @@ test('reads avoid a replica that hangs while hedges are delayed', kvsim, args: [
 test('a repeat does not revive a value that former owners have deleted', kvsim,
   args: ['--all-options', '--seed', '1920000001304'], suite: ['scenarios', 'deep'], timeout: 300)
 
+# The member was emptied before the others had heard its name.
+test('an operator replaces a member that has no name', kvsim, args: ['--all-options', '--seed', '1920000004269'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # The retry's read brings its first attempt, which removes a value and a touch at the retry's replica.
 test('a retry does not change the sibling of its first attempt', kvsim, args: ['--all-options', '--seed', '1910000000825'],
   suite: ['scenarios', 'deep'], timeout: 300)

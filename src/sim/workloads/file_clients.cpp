@@ -129,7 +129,10 @@ void FileClients::read_all() {
   ops::Batch batch;
   for (std::size_t number = 0; number < file_count; ++number) batch.items.emplace_back(ops::Get{file_key(number)});
   submit("kv.mget", std::move(batch), [this](Results& results) {
-    if (results.parts.size() != file_count) verdict_.report("whole values", 0, "a batch lost the outcome of an item");
+    const auto* failure = std::get_if<port::Failure>(&results.outcome);
+    const bool is_refused = failure != nullptr && failure->error.code == ErrorCode::overloaded;
+    if (results.parts.size() != (is_refused ? 0 : file_count))
+      verdict_.report("whole values", 0, "a batch lost the outcome of an item");
     for (const auto& [index, part] : results.parts)
       if (const auto* read = std::get_if<port::GetReply>(&part))
         for (const Bytes& stored : read->values) check(file_key(index), stored);
