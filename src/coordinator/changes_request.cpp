@@ -132,8 +132,11 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
     add_unshared(row.object, unsettled);
     auto item = show_row(row, request().names_only, step);
     if (!item) return give_up(std::move(item.error()), step);
-    for (const causal::Sibling& sibling : row.object.siblings)
-      if (joined.seen.contains(sibling.dot)) found_.seen.add(sibling.dot);  // perhaps written since the first round
+    for (const causal::Sibling& sibling : row.object.siblings) {
+      if (!joined.seen.contains(sibling.dot)) continue;
+      found_.seen.add(sibling.dot);  // perhaps written since the first round
+      at.add_delivered(sibling.dot);
+    }
     if (!item->deleted || !at.first_pass) budget_.spend(items.emplace_back(*std::move(item)));
   }
   at.add_unsettled(unsettled);

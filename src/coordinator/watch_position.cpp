@@ -53,6 +53,10 @@ std::optional<std::string_view> WatchPosition::check(const Findings& found) {
 
 void WatchPosition::add_known(const causal::Seen& dots) { join_without_references(known, dots); }
 
+void WatchPosition::add_delivered(causal::Dot dot) {
+  if (dot.n == causal::reference_to(0).n) known.add(dot);
+}
+
 void WatchPosition::add_unsettled(const std::vector<causal::Dot>& dots) {
   // Beside a replica that is far behind, the set would grow with each page. Further dots only make an expiry likelier.
   constexpr std::size_t gaps_max = 512;
@@ -81,7 +85,9 @@ void write_position(ByteWriter& out, const WatchPosition& position) {
     out.varint(history->lineage.value);
     out.byte(history->latest_wins ? 1 : 0);
     out.varint(history->version.value);
-    out.sized_bytes(causal::encode(position.covered.covers(position.known) ? causal::Seen() : position.known));
+    causal::Seen implied;
+    join_without_references(implied, position.covered);
+    out.sized_bytes(causal::encode(implied.covers(position.known) ? causal::Seen() : position.known));
     out.byte(position.is_behind ? 1 : 0);
     out.varint(position.missing_since.unix_ms);
     if (!position.unsettled.empty()) out.sized_bytes(causal::encode(position.unsettled));

@@ -54,7 +54,10 @@ struct WatchPosition {
   bool is_new() const { return first_pass && reached.empty(); }
   /// Returns the cause if the consumer's copy can no longer be brought up to date. Records the present history.
   std::optional<std::string_view> check(const Findings& found);
+  /// Leaves out what may be a reference (causal/abbreviation.hpp).
   void add_known(const causal::Seen& dots);
+  /// Records the dot of a delivered sibling if add_known() may have taken it for a reference.
+  void add_delivered(causal::Dot dot);
   void add_unsettled(const std::vector<causal::Dot>& dots);
   /// Records a page that has delivered these dots, up to a sort key. An empty one ends the pass.
   void advance(BytesView sort_key, const causal::Seen& delivered);

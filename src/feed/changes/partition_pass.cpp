@@ -113,8 +113,11 @@ void PartitionPass::take_states(NamedPage page, port::StatesReply read) {
   // These states may be older than some that the reader has. Those are then to be delivered again.
   position.covered = position.covered.intersection(seen);
   page.seen = page.seen.intersection(seen);  // a replica of the first round may have failed
-  for (const causal::Dot& dot : read.dots)
-    if (seen.contains(dot)) page.seen.add(dot);  // perhaps written since the first round
+  for (const causal::Dot& dot : read.dots) {
+    if (!seen.contains(dot)) continue;
+    page.seen.add(dot);  // perhaps written since the first round
+    position.add_delivered(dot);
+  }
   for (port::KeyState& state : read.states)
     if (!state.deleted || !position.first_pass) changes.push_back(std::move(state));
   advance(page);

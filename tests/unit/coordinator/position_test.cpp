@@ -16,6 +16,18 @@ causal::Seen counters(std::initializer_list<std::uint64_t> all) {
 
 }  // namespace
 
+TEST_CASE("a position remembers a delivered write whose dot looks like a reference") {
+  const causal::Dot second{ActorId{7}, 2};
+  causal::Seen seen;
+  seen.add(second);
+  WatchPosition position{.history = WatchPosition::History{}};
+  position.add_delivered(second);
+  position.advance({}, seen);
+  ByteWriter out(64);
+  write_position(out, position);
+  CHECK(read_position(std::move(out).take()).value().known.contains(second));
+}
+
 TEST_CASE("a pass covers only the dots that each of its pages has delivered") {
   WatchPosition position{counters({9})};
   position.advance("m", counters({1, 3, 4, 6, 7}));
