@@ -52,6 +52,7 @@ class ItemChanges {
   void record(const ring::Key& key, const causal::Object& row, const causal::Seen& seen, std::uint64_t now_ms);
   /// Records a walk that find() has just asked for, or its beginning, with the writes that it has found.
   void record(Walk walk, const std::map<causal::Dot, Bytes>& writes);
+  void clear() { *this = ItemChanges(bytes_max_); }
   bool empty() const { return logs_.empty(); }
 
  private:

@@ -225,7 +225,7 @@ void Shard::undo(const Error& failure) {
   pending_.clear();
   new_rows_.clear();
   digests_.clear();
-  item_changes_ = ItemChanges();
+  item_changes_.clear();
   changes_.clear();
   replaced_.clear();
   const bool full = failure.code == ErrorCode::disk_full;

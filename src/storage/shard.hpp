@@ -38,6 +38,7 @@ struct ShardOptions {
   /// Monotonic. Dates the replaced writes; while it stands still, the shard vouches for no time at all.
   std::function<Instant()> clock = [] { return Instant{}; };
   std::size_t change_bytes = ChangeCache::default_bytes;
+  std::size_t item_change_bytes = ring::remembered_change_bytes;
 };
 
 /// Executes commands on one engine, and keeps the states of its partitions in memory.
@@ -139,6 +140,7 @@ class Shard {
       : engine_(&engine),
         random_(random),
         digests_(options.digests),
+        item_changes_(options.item_change_bytes),
         changes_(options.change_bytes),
         replaced_(options.replaced, options.clock),
         hints_max_(options.hints_max),

@@ -1,25 +1,56 @@
 // Three sites of real shards exchange writes in random steps. Messages are lost, delayed and repeated, and tombstones
 // are reaped with or without regard to the links. In the end each replica must hold exactly the writes that no client
-// has replaced. LINK_MODEL_SEEDS sets the number of histories.
+// has replaced.
+//
+// Feed readers and watches check the rule of storage::ChangeTracker. Some stay with one replica, and must have its
+// values after each pass. The others read any majority, and must have the site's values in the end.
+//
+// LINK_MODEL_SEEDS sets the number of histories, and LINK_MODEL_FIRST the first seed.
 #include <doctest/doctest.h>
 
+#include <array>
 #include <cstdlib>
 #include <deque>
 #include <map>
 #include <set>
 
-#include "contract/linked_shards.hpp"
+#include "contract/change_reader.hpp"
 
 namespace starling::test {
 namespace {
 
+enum class Faults : std::uint8_t {
+  none,     ///< tombstones wait for the links and the readers
+  reaping,  ///< they do not
+  repairs,  ///< replicas also recover, and partitions move
+  losses,   ///< replicas and whole sites also lose their data
+};
+
+struct Restarts {
+  std::uint64_t restarts{};
+  std::uint64_t passes{};
+};
+
 class SitesModel {
  public:
-  explicit SitesModel(std::uint64_t seed) : random_(seed), waits_for_links_(seed % 3 == 0) {
-    for (std::size_t i = 0; i < sites * replicas; ++i) stores_.emplace_back(storage::Durability::full, random_.next());
+  SitesModel(std::uint64_t seed, Faults faults, bool has_tiny_caches) : random_(seed), faults_(faults) {
+    storage::ShardOptions options = LinkedStore::small_options;
+    if (has_tiny_caches) options.change_bytes = options.item_change_bytes = 600;
+    for (std::size_t i = 0; i < sites * replicas; ++i)
+      stores_.emplace_back(storage::Durability::full, random_.next(), options);
     for (std::size_t i = 0; i < stores_.size(); ++i) join_site(stores_[i], id_of(i / replicas));
-    for (const char* name : {"a", "b", "c", "d"}) keys_.push_back(named(name));
-    keys_.push_back(ring::Key::from_bytes(ring::join_names(ring::reserved_bucket, "c1")).value());
+
+    const Bytes items = ring::collection_prefix("", "c"), atomic_items = ring::with_item_kind(items, true);
+    keys_ = {named("a"), named("b")};
+    for (const Bytes& bytes : {items + "a", items + "b", atomic_items + "a", ring::join_atomic_names("", "a"),
+                               ring::join_names(ring::reserved_bucket, "c1")})
+      keys_.push_back(ring::Key::from_bytes(bytes).value());
+    for (const auto& scope : std::to_array<ChangeReader::Scope>({{}, {{}, true}, {items}, {atomic_items}}))
+      for (std::size_t site = 0; site < sites; ++site) {
+        readers_.push_back({ChangeReader(scope), site});
+        for (LinkedStore* replica : all_of(site)) readers_.push_back({ChangeReader(scope), site, replica});
+      }
+
     const bool is_mesh = seed % 2 == 0;
     for (std::size_t site = 0; site < sites; ++site) {
       links_.push_back({site, (site + 1) % sites});
@@ -29,16 +60,20 @@ class SitesModel {
 
   void step() {
     const std::size_t site = random_.below(sites);
-    const std::uint64_t choice = random_.below(100);
+    const std::uint64_t choice = random_.below(106);
     LinkedStore& one = any_of(site);
     LinkedStore& another = any_of(site);
     const ring::Key& key = keys_[random_.below(keys_.size())];
-    if (choice < 14) return write(site, one, key);
+    read(readers_[random_.below(readers_.size())]);
+    if (choice < 16) return write(site, one, key);
     if (choice < 60) return advance(links_[random_.below(links_.size())]);
     if (choice < 72) return reap_at(site, one);
     if (choice < 82) return pull_within_site(one, another);
     if (choice < 88) return repair(site, one, another, key);
-    if (choice < 90) return one.crash();
+    if (choice < 89) return one.crash();
+    if (choice < 90) return fail_commit(one, key);
+    if (choice < 92) return damage(site, one);
+    if (choice < 96) return read_all(site);
     if (delayed_.empty()) return;
     const auto& [to, command] = delayed_[random_.below(delayed_.size())];
     run(*to, command);
@@ -57,7 +92,21 @@ class SitesModel {
     }
   }
 
-  void check() {
+  void check_readers() {
+    for (std::size_t site = 0; site < sites; ++site) read_all(site);
+    for (const Reader& one : readers_)
+      CHECK_MESSAGE((one.reader.copy() == one.reader.contents_of(stores_[one.site * replicas])), "reader ",
+                    &one - readers_.data(), " differs from its site");
+  }
+
+  void count_restarts(Restarts& total) const {
+    for (const Reader& one : readers_) {
+      total.restarts += one.reader.restarts();
+      total.passes += one.reader.passes();
+    }
+  }
+
+  void check_replicas() {
     for (std::size_t i = 0; i < stores_.size(); ++i) {
       CAPTURE(i);
       CHECK(survey(stores_[i]).seen == survey(stores_[0]).seen);
@@ -81,6 +130,12 @@ class SitesModel {
     std::optional<LinkPass> pass{};
     LinkedStore* reader{};
     LinkedStore* puller{};
+  };
+
+  struct Reader {
+    ChangeReader reader;
+    std::size_t site{};
+    LinkedStore* replica{};  ///< null: any majority
   };
 
   static ClusterId id_of(std::size_t site) { return ClusterId{site + 1}; }
@@ -122,6 +177,55 @@ class SitesModel {
     send(site, &store, storage::Merge{here, key, written.object});
   }
 
+  void read(Reader& one) {
+    std::vector<LinkedStore*> all = one.replica != nullptr ? std::vector{one.replica} : all_of(one.site);
+    std::swap(all.back(), all[random_.below(all.size())]);
+    one.reader.read(std::span(all).first(all.size() / 2 + 1), all);
+    if (one.replica != nullptr && one.reader.copy() != one.reader.contents_of(*one.replica))
+      FAIL("reader ", &one - readers_.data(), " differs from its replica");
+  }
+
+  void read_all(std::size_t site) {
+    for (Reader& one : readers_)
+      if (one.site == site) read(one);
+  }
+
+  /// The next write gets the same dot.
+  void fail_commit(LinkedStore& store, const ring::Key& key) {
+    auto& engine = dynamic_cast<storage::MemoryEngine&>(store.disk().engine());
+    engine.fail_commits(Error{ErrorCode::disk_full, "the disk is full"});
+    REQUIRE_FALSE(store.run(storage::Put{here, key, state_of(store, key).context, {.hlc = ++clock_}}));
+    engine.fail_commits(std::nullopt);
+  }
+
+  void damage(std::size_t site, LinkedStore& store) {
+    if (faults_ < Faults::repairs) return;
+    switch (random_.below(faults_ == Faults::losses ? 5 : 2)) {
+      case 0:
+        for (LinkedStore* peer : all_of(site)) pull_within_site(*peer, store);
+        run(store, storage::Recover{here, everywhere.first, everywhere.last});
+        break;
+      case 1:
+        for (LinkedStore* peer : all_of(site)) pull_within_site(*peer, store);
+        drop(site, store);
+        break;
+      case 2:
+        for (LinkedStore* replica : all_of(site)) {
+          drop(site, *replica);
+          std::erase_if(delayed_, [&](const auto& message) { return message.first == replica; });
+        }
+        break;
+      default: drop(site, store);
+    }
+    for (LinkedStore* peer : all_of(site)) pull_within_site(store, *peer);
+  }
+
+  void drop(std::size_t site, LinkedStore& store) {
+    run(store, storage::DropPartition{here, everywhere.first, everywhere.last, 1000});
+    for (Link& link : links_)
+      if (link.source == site || link.sink == site) link.pass.reset();
+  }
+
   void advance(Link& link) {
     if (!link.pass) {
       link.reader = &any_of(link.source);
@@ -153,10 +257,12 @@ class SitesModel {
   }
 
   void reap_at(std::size_t site, LinkedStore& store) {
-    storage::Reap command{.partition = here, .excludes = !waits_for_links_};
+    storage::Reap command{.partition = here, .excludes = faults_ != Faults::none};
     for (LinkedStore* replica : all_of(site)) command.witnesses.push_back(survey(*replica).seen);
     for (const Link& link : links_)
-      if (waits_for_links_ && link.source == site) command.consumers.push_back(survey(any_of(link.sink)).seen);
+      if (!command.excludes && link.source == site) command.consumers.push_back(survey(any_of(link.sink)).seen);
+    for (const Reader& one : readers_)
+      if (!command.excludes && one.site == site) command.consumers.push_back(one.reader.covered());
     build(store);
     run(store, command);
   }
@@ -176,30 +282,59 @@ class SitesModel {
   }
 
   Random random_;
-  bool waits_for_links_;
+  Faults faults_;
   bool is_reliable_{};
   std::uint64_t clock_{};
   std::deque<LinkedStore> stores_;
   std::vector<ring::Key> keys_;
   std::vector<Link> links_;
+  std::vector<Reader> readers_;
   std::vector<std::pair<LinkedStore*, storage::Command>> delayed_;
   std::map<std::pair<std::size_t, ring::Key>, std::set<causal::Dot>> values_;
 };
 
-void run_history(std::uint64_t seed) {
-  CAPTURE(seed);
-  SitesModel model(seed);
-  for (std::uint64_t steps = 50 + seed % 7 * 60; steps > 0; --steps) model.step();
-  model.settle();
-  model.check();
+std::uint64_t setting(const char* name, std::uint64_t usual) {
+  const char* text = std::getenv(name);
+  return text != nullptr ? std::stoull(text) : usual;
 }
 
-TEST_CASE("linked shards lose no write, and keep no value that was replaced") {
-  Disk::hold_on<MemoryDisk>([] {
-    const char* wanted = std::getenv("LINK_MODEL_SEEDS");
-    const std::uint64_t seeds = wanted != nullptr ? std::stoull(wanted) : 100;
-    for (std::uint64_t seed = 1; seed <= seeds; ++seed) run_history(seed);
-  });
+Restarts run_histories(Faults faults) {
+  Disk::hold_on<MemoryDisk>([] {});
+  Restarts total;
+  const std::uint64_t first = setting("LINK_MODEL_FIRST", 1), count = setting("LINK_MODEL_SEEDS", 100);
+  for (std::uint64_t seed = first; seed < first + count; ++seed)
+    for (const bool has_tiny_caches : {false, true}) {
+      CAPTURE(seed);
+      CAPTURE(has_tiny_caches);
+      SitesModel model(seed, faults, has_tiny_caches);
+      for (std::uint64_t steps = 50 + seed % 7 * 80; steps > 0; --steps) model.step();
+      model.settle();
+      if (faults != Faults::losses) model.check_replicas();
+      model.check_readers();
+      model.count_restarts(total);
+    }
+  MESSAGE(total.restarts, " restarts in ", total.passes, " passes");
+  return total;
+}
+
+TEST_CASE("while tombstones wait for everybody, no write is lost or revived, and readers hardly start again") {
+  const auto [restarts, passes] = run_histories(Faults::none);
+  CHECK(restarts <= passes / 50);
+}
+
+TEST_CASE("when tombstones are reaped early, no write is lost or revived, and readers keep no deleted value") {
+  const auto [restarts, passes] = run_histories(Faults::reaping);
+  CHECK(restarts <= passes / 20);
+}
+
+TEST_CASE("when replicas recover and move, no write is lost or revived, and readers keep no deleted value") {
+  const auto [restarts, passes] = run_histories(Faults::repairs);
+  CHECK(restarts <= passes / 20);
+}
+
+TEST_CASE("when replicas lose their data, readers keep no value that the site has lost") {
+  const auto [restarts, passes] = run_histories(Faults::losses);
+  CHECK(restarts <= passes / 10);
 }
 
 }  // namespace

@@ -27,8 +27,11 @@ inline ErrorCode code_of(const Result<storage::Answer>& answer) {
 template <class Disk>
 class Store {
  public:
-  explicit Store(storage::Durability durability = storage::Durability::full, std::uint64_t seed = 7)
-      : durability_(durability), random_(seed) {
+  static inline const storage::ShardOptions small_options{.digests = 8, .hints_max = 40, .tree_rows = 3};
+
+  explicit Store(storage::Durability durability = storage::Durability::full, std::uint64_t seed = 7,
+                 storage::ShardOptions options = small_options)
+      : durability_(durability), options_(std::move(options)), random_(seed) {
     start();
   }
 
@@ -95,14 +98,13 @@ class Store {
     auto booted = storage::boot(disk_.engine(), random_, durability_, {.now = place_, .machine = machine_}, sending_);
     ensure(booted.has_value(), "a boot that works");
     boot_ = *std::move(booted);
-    auto opened = storage::Shard::open(disk_.engine(), random_.fork(),
-                                       {.digests = 8, .hints_max = 40, .tree_rows = 3},  // few, so that they run out
-                                       std::move(boot_.trees));
+    auto opened = storage::Shard::open(disk_.engine(), random_.fork(), options_, std::move(boot_.trees));
     ensure(opened.has_value(), "a shard that opens");
     shard_.emplace(*std::move(opened));
   }
 
   storage::Durability durability_;
+  storage::ShardOptions options_;
   storage::Sending sending_{};
   std::uint64_t machine_{};
   std::uint64_t place_ = 1;
