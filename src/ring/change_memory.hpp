@@ -4,7 +4,7 @@
 
 #include "base/bytes.hpp"
 
-/// How many writes to watched collections a replica remembers (storage/item_changes.hpp).
+/// How many writes to watched collections a replica remembers (storage/changes/item_changes.hpp).
 namespace starling::ring {
 
 inline constexpr std::size_t remembered_change_bytes = std::size_t{12} * 1024 * 1024;

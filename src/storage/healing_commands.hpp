@@ -10,7 +10,7 @@
 #include "causal/object.hpp"
 #include "causal/seen.hpp"
 #include "format/key.hpp"
-#include "storage/reaped_dots.hpp"
+#include "storage/changes/reaped_dots.hpp"
 
 /// The commands with which replicas find what they lack, and prove what may go: part of
 /// storage::Command and storage::Answer. A Merkle tree (storage/merkle_tree.hpp) says whether two

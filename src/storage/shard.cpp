@@ -203,7 +203,7 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     if (!slots_[partition.value].offers.empty()) adopt_met_offers(partition);
   if (auto saved = verification_.save(*engine_); !saved) return saved;
   if (auto saved = replaced_.spilled().save(*engine_); !saved) return saved;
-  if (auto saved = save_reaped(); !saved) return saved;
+  if (auto saved = changes_.save(*engine_); !saved) return saved;
   return save_touched_states();
 }
 
@@ -225,8 +225,7 @@ void Shard::undo(const Error& failure) {
   pending_.clear();
   new_rows_.clear();
   digests_.clear();
-  item_changes_.clear();
-  changes_.clear();
+  changes_.on_commit_failed();
   replaced_.clear();
   const bool full = failure.code == ErrorCode::disk_full;
   if (!full || (!planted(Bug::batch_not_undone) && !load_states()) || !count_hints()) poison(failure);
@@ -258,7 +257,10 @@ Result<> Shard::load_states() {
   const auto ring = load_sealed_record(*engine_, ring_record);
   if (!ring) return std::unexpected(ring.error());
   learn_site(*ring);
-  if (auto loaded = load_reaped(); !loaded) return loaded;
+  std::vector<ChangeTracker::Partition> partitions;
+  for (PartitionId partition; partition.value < slots_.size(); ++partition.value)
+    partitions.push_back(tracked(partition));
+  if (auto loaded = changes_.load(*engine_, partitions); !loaded) return loaded;
   if (auto loaded = replaced_.spilled().load(*engine_); !loaded) return loaded;
   return verification_.load(*engine_);
 }
@@ -332,8 +334,7 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   Slot& slot = this->slot(partition);
   if (asked_for && !planted(Bug::digest_outdated)) keep_digest(key.token, stripped);
   if (!stripped.context.empty()) slot.unreceived.on_stored(stripped.context, slot.state.seen(), replaced_.now_ms());
-  if (!item_changes_.empty()) item_changes_.record(key, stripped, slot.state.seen(), replaced_.now_ms());
-  if (!changes_.empty()) changes_.record(partition, key, stripped, origin_, replaced_.now_ms());
+  if (changes_.has_readers()) changes_.on_row_written(tracked(partition), key, stripped, origin_, replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());
   if (share) {

@@ -12,16 +12,14 @@
 #include "base/random.hpp"
 #include "causal/partition_state.hpp"
 #include "storage/access.hpp"
-#include "storage/change_cache.hpp"
+#include "storage/changes/change_tracker.hpp"
 #include "storage/command_order.hpp"
 #include "storage/commands.hpp"
 #include "storage/digest_cache.hpp"
 #include "storage/engine.hpp"
-#include "storage/item_changes.hpp"
 #include "storage/kept_trees.hpp"
 #include "storage/partition_index.hpp"
 #include "storage/pending_changes.hpp"
-#include "storage/reaped_records.hpp"
 #include "storage/recent_changes.hpp"
 #include "storage/replaced_writes.hpp"
 #include "storage/seen_snapshot.hpp"
@@ -107,12 +105,7 @@ class Shard {
     std::optional<PartitionIndex> index;  ///< none until a command needs it
     UnreceivedWrites unreceived{};
     RecentChanges recent{};
-    std::uint64_t missed_deletes{};  ///< how often it has adopted dots of items whose tombstones may be reaped
     causal::WaitingOffers offers{};
-    /// Its dots that the other replicas' resync has not compared, as a refused offer or a pull shows. No tombstone
-    /// comes for such a value, so this replica adds one for its watches and feed readers.
-    causal::Seen uncompared{};
-    causal::Seen before_resync{};  ///< dots within ReapedDots::resynced that certainly came in another way
     causal::Dot last_drop{};  ///< the last that issue_for_drop() has issued in this process
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
@@ -140,8 +133,7 @@ class Shard {
       : engine_(&engine),
         random_(random),
         digests_(options.digests),
-        item_changes_(options.item_change_bytes),
-        changes_(options.change_bytes),
+        changes_(options.change_bytes, options.item_change_bytes),
         replaced_(options.replaced, options.clock),
         hints_max_(options.hints_max),
         tree_rows_(options.tree_rows) {}
@@ -235,22 +227,12 @@ class Shard {
   void mark_drop(PartitionId partition, causal::Object& filled);
   /// Makes links resync, and watches and feed readers start again, because a value has gone without a tombstone.
   void note_unexplained_removal(PartitionId partition, ring::KeyKind kind);
-  /// Adds a dot that no row has to `seen`, as that of a reaped tombstone. `bounds` say which readers it concerns.
-  void adopt_reaped_delete(PartitionId partition, causal::Dot dot, const ReapedDots& bounds);
-  /// Raises bounds that may include ReapedDots::resynced. Call it before their dots are adopted.
-  void raise_reaped(PartitionId partition, const ReapedDots& bounds);
-  enum class Arrival : std::uint8_t {
-    pending,   ///< this replica has not seen all of the values
-    complete,  ///< a delete of any of them leaves a tombstone here
-    skipped,   ///< a resync may have adopted one's dot, although the value was deleted before it came here
-  };
-  /// Tells how far values that a reader has got from another replica have reached this one.
-  Arrival arrival_of(PartitionId partition, const causal::Seen& values);
   /// Sets `site_` and `other_sites_` from an encoded ring.
   void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.
   void adopt_pulled(const MergePage& page);
   void adopt(PartitionId partition, const causal::Seen& seen);
+  void adopt_dot(PartitionId partition, causal::Dot dot);
 
   /// In a transaction that has begun, up to its commit. One answer for each command, if all of it goes well.
   Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers,
@@ -271,6 +253,7 @@ class Shard {
     return partition.value < slots_.size() ? slots_[partition.value] : add_slot(partition);
   }
   Slot& add_slot(PartitionId partition);
+  ChangeTracker::Partition tracked(PartitionId partition) { return {partition, slot(partition).state.seen()}; }
   void touch(PartitionId partition);
   /// Leaves out the values of a large row if that outline `suffices`.
   Outcome<Stored> load(PartitionId partition, const ring::Key& key,
@@ -306,8 +289,6 @@ class Shard {
   Result<> load_payload_dots();
   /// Returns the state in a hint's payload. Returns nothing if it has none, or a damaged one, which it counts.
   std::optional<causal::Object> decode_payload(const ring::Key& key, BytesView payload);
-  Result<> load_reaped();
-  Result<> save_reaped();
 
   Engine* engine_;
   Random random_;
@@ -321,15 +302,11 @@ class Shard {
   CommandOrder order_;
   AwaitedReads* awaited_{};  ///< of the running command, as long as it can be parked
   DigestCache digests_;
-  ItemChanges item_changes_;
-  ChangeCache changes_;
+  ChangeTracker changes_;
   std::vector<ClusterId> other_sites_;
   ClusterId site_;    ///< this cluster, if the saved ring links it with another
   ClusterId origin_;  ///< of the rows that a link is merging
   ReplacedWrites replaced_;
-  std::uint64_t reaped_ms_{};  ///< as in WriteMemory; durable
-  std::optional<std::uint64_t> saved_reaped_ms_;  ///< unset if the record has to be written
-  ReapedRecords reaped_;
   Verification verification_;
   std::uint64_t hints_max_;
   std::size_t tree_rows_;

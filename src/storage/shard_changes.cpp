@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "causal/abbreviation.hpp"
-#include "storage/change_search.hpp"
+#include "storage/changes/change_search.hpp"
 #include "storage/shard.hpp"
 
 namespace starling::storage {
@@ -41,14 +41,14 @@ Shard::Outcome<Answer> Shard::execute(const ReadChanges& read) {
     const bool actor_retired = retire_actor_behind(keys.partition, abbreviated);
     const bool needs_page = resync || actor_retired || !keys.after.bytes.empty();
     const causal::Seen& seen = slot(keys.partition).state.seen();
-    changes_.follow({keys.partition, ChangeCache::Rows::plain}, seen, now_ms);
+    changes_.follow({keys.partition, seen}, ChangeCache::Rows::plain, now_ms);
     if (!needs_page && abbreviated.covers(seen)) continue;
     if (search.bytes() > read.bytes_max || search.has_walked_enough()) {
       answer.postponed.push_back(keys.partition);
       continue;
     }
     causal::Seen since = causal::resolve(abbreviated, seen);
-    auto found = search.read(read, {keys, seen, reaped_.of(keys.partition), since}, resync);
+    auto found = search.read(read, {keys, seen, changes_.reaped(keys.partition), since}, resync);
     if (!found) return std::unexpected(std::move(found.error()));
     slot(keys.partition).damaged |= !*found;
     ChangedRows page = *found ? **std::move(found) : ChangedRows{keys.partition, std::move(found->error())};
@@ -78,18 +78,18 @@ Shard::Outcome<Answer> Shard::execute(const FindChanged& find) {
       continue;
     }
     const causal::Seen& seen = slot(keys.partition).state.seen();
-    changes_.follow({keys.partition, ChangeCache::Rows::registers}, seen, now_ms);
-    if (!find.registers_only) changes_.follow({keys.partition, ChangeCache::Rows::plain}, seen, now_ms);
+    changes_.follow({keys.partition, seen}, ChangeCache::Rows::registers, now_ms);
+    if (!find.registers_only) changes_.follow({keys.partition, seen}, ChangeCache::Rows::plain, now_ms);
     const causal::Seen since = causal::resolve(abbreviated, seen);
-    auto found = search.find(find, {keys, seen, reaped_.of(keys.partition), since}, names_max);
+    auto found = search.find(find, {keys, seen, changes_.reaped(keys.partition), since}, names_max);
     if (is_deferred(found) && !answer.partitions.empty()) break;
     if (!found) return std::unexpected(std::move(found.error()));
     Result<ChangedKeys>& changed = answer.partitions.emplace_back(*std::move(found));
     slot(keys.partition).damaged |= !changed;
     if (!changed) continue;
-    const Arrival arrival = arrival_of(keys.partition, unsettled);
-    changed->lacks_deletes |= arrival == Arrival::skipped;
-    changed->holds_unsettled = arrival == Arrival::complete;
+    const auto arrival = changes_.arrival_of({keys.partition, seen}, unsettled);
+    changed->lacks_deletes |= arrival == ChangeTracker::Arrival::skipped;
+    changed->holds_unsettled = arrival == ChangeTracker::Arrival::complete;
     changed->seen = causal::abbreviate(seen, position_gaps_max);
     if (changed->seen == seen) continue;
     changed->seen.join(seen.intersection(abbreviated));

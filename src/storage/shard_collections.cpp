@@ -18,16 +18,16 @@ constexpr std::uint64_t late_write_shares = 16;
 
 Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen& position, ScanAnswer answer) {
   const ring::ItemRange& range = scan.items->range;
-  const Slot& slot = this->slot(scan.partition);
-  const causal::Seen& seen = slot.state.seen();
+  const ChangeTracker::Partition partition = tracked(scan.partition);
+  const causal::Seen& seen = partition.seen;
   const ItemChanges::Wanted wanted{causal::resolve(position, seen), causal::resolve(scan.items->pass.until, seen)};
   const std::size_t limit = scan.rows_max + 1;  // one more shows whether the range ends
-  ItemChanges::Found found =
-      item_changes_.find(range, wanted, limit, {seen, slot.life + slot.missed_deletes}, replaced_.now_ms());
-  answer.lacks_deletes = !found.has_all_deletes && !wanted.since.covers(seen, reaped_.of(scan.partition).items);
-  const Arrival arrival = arrival_of(scan.partition, scan.items->pass.unsettled);
-  answer.lacks_deletes |= arrival == Arrival::skipped;
-  answer.holds_unsettled = arrival == Arrival::complete;
+  ItemChanges::Found found = changes_.find_items(partition, range, wanted, limit, replaced_.now_ms());
+  answer.lacks_deletes =
+      !found.has_all_deletes && changes_.may_lack_deletes(partition, ChangeTracker::Reader::watch, wanted.since);
+  const auto arrival = changes_.arrival_of(partition, scan.items->pass.unsettled);
+  answer.lacks_deletes |= arrival == ChangeTracker::Arrival::skipped;
+  answer.holds_unsettled = arrival == ChangeTracker::Arrival::complete;
 
   if (found.walk && (found.names.size() < limit || found.walk->range.start <= *found.names.rbegin())) {
     ItemChanges::Walk& walk = *found.walk;
@@ -51,7 +51,7 @@ Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen&
       walk.range.keep_through(answer.complete_to.key());
       found.names.erase(found.names.lower_bound(walk.range.end), found.names.end());
     }
-    if (!position.actors().empty()) item_changes_.record(std::move(walk), writes);  // a first pass finds everything
+    if (!position.actors().empty()) changes_.record_walk(std::move(walk), writes);  // a first pass finds everything
   }
   for (const Bytes& name : found.names)
     if (answer.rows.size() < scan.rows_max) answer.rows.push_back({item_key(range, name), {}});

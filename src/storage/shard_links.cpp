@@ -14,7 +14,7 @@
 #include "causal/site_actor.hpp"
 #include "causal/visibility.hpp"
 #include "ring/ring.hpp"
-#include "storage/change_search.hpp"
+#include "storage/changes/change_search.hpp"
 #include "storage/shard.hpp"
 
 namespace starling::storage {
@@ -98,9 +98,8 @@ Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page
 MergeLinkedAnswer::Partition Shard::take_offer(const MergeLinked::Partition& page) {
   Slot& slot = this->slot(page.partition);
   const std::optional<causal::Offer>& offer = page.offer;
-  if (offer) reaped_.raise(page.partition, {.for_sites = offer->reaped});
+  if (offer) changes_.on_offer_received(tracked(page.partition), *offer);
   if (offer && causal::is_outdated(*offer, slot.state.seen())) {
-    slot.uncompared.join(causal::uncompared_dots(*offer, slot.state.seen()));
     return {Error{ErrorCode::not_ready, "a replica has received writes that the comparison with the other site missed"},
             true};
   }
@@ -120,24 +119,8 @@ void Shard::note_lost_writes(PartitionId partition, const causal::Seen& unclaime
   const causal::Seen lost = causal::dots_of_site(unclaimed, site_);
   if (slot(partition).state.seen().covers(lost)) return;
   const causal::Dot loss{causal::actor_of_site(site_, hash64(causal::encode(lost.maxima()))), 1};
-  const causal::VersionVector bound({loss});
-  adopt_reaped_delete(partition, loss, {.items = bound, .registers = bound});
-}
-
-void Shard::raise_reaped(PartitionId partition, const ReapedDots& bounds) {
-  Slot& slot = this->slot(partition);
-  const causal::Seen& seen = slot.state.seen();
-  const causal::VersionVector& resynced = reaped_.of(partition).resynced;
-  if (!resynced.covers(bounds.resynced)) slot.before_resync.join(seen.without(seen.up_to(resynced)));
-  reaped_.raise(partition, bounds);
-}
-
-Shard::Arrival Shard::arrival_of(PartitionId partition, const causal::Seen& values) {
-  if (values.empty()) return Arrival::complete;
-  const Slot& slot = this->slot(partition);
-  const causal::Seen held = causal::with_aliases(values).intersection(slot.state.seen());
-  if (!slot.before_resync.covers(held, reaped_.of(partition).resynced)) return Arrival::skipped;
-  return held.covers(values) ? Arrival::complete : Arrival::pending;
+  changes_.on_writes_lost(partition, loss);
+  adopt_dot(partition, loss);
 }
 
 /// The partition stays verified: it has applied every delete among these dots, or a comparison's tombstone for it.
@@ -145,12 +128,7 @@ void Shard::adopt_met_offers(PartitionId partition) {
   Slot& slot = this->slot(partition);
   while (const auto offer = slot.offers.take_met(slot.state.seen())) {
     ensure(!slot.going, "a partition that is being dropped adopts nothing");
-    const causal::Seen gained = offer->seen.without(slot.state.seen());
-    reaped_.raise(partition, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site_))));
-    if (offer->compared) {
-      raise_reaped(partition, {.resynced = gained.maxima()});
-      changes_.forget(partition);
-    }
+    changes_.on_adopting_offer(tracked(partition), *offer, site_);
     if (planted(Bug::offer_unverifies)) verification_.invalidate(partition);
     adopt(partition, offer->seen);
   }
@@ -158,12 +136,11 @@ void Shard::adopt_met_offers(PartitionId partition) {
 
 Shard::Removals Shard::prepare_linked_join(PartitionId partition, causal::Object& stored,
                                            const causal::Object& incoming) {
-  const Slot& slot = this->slot(partition);
-  const causal::Seen& seen = slot.state.seen();
+  const causal::Seen& seen = slot(partition).state.seen();
   Removals removals{.need_tombstone = causal::cover_aliased_in_row(stored, seen, incoming)};
-  if (!slot.uncompared.empty())
+  if (const causal::Seen& uncompared = changes_.uncompared(partition); !uncompared.empty())
     for (const causal::Dot dot : causal::live_dots(stored))
-      if (causal::has_dot_or_alias(slot.uncompared, dot)) removals.need_tombstone.push_back(dot);
+      if (causal::has_dot_or_alias(uncompared, dot)) removals.need_tombstone.push_back(dot);
   removals.is_unexplained = removes_without_write(stored, incoming, seen);
   return removals;
 }
@@ -198,15 +175,11 @@ void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
 void Shard::note_unexplained_removal(PartitionId partition, ring::KeyKind kind) {
   if (unread_.contains(partition)) return;  // an excluded member drops many values that have had a tombstone
   const causal::Dot dot = issue_for_drop(partition, {});
-  ReapedDots reaped;
-  reaped.add_tombstone(kind, dot);
-  adopt_reaped_delete(partition, dot, reaped);
+  changes_.on_value_lost(partition, kind, dot);
+  adopt_dot(partition, dot);
 }
 
-void Shard::adopt_reaped_delete(PartitionId partition, causal::Dot dot, const ReapedDots& bounds) {
-  reaped_.raise(partition, bounds);
-  ++slot(partition).missed_deletes;
-  changes_.forget(partition);
+void Shard::adopt_dot(PartitionId partition, causal::Dot dot) {
   causal::Seen dots;
   dots.add(dot);
   adopt(partition, dots);

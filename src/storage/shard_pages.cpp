@@ -240,7 +240,7 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
   // The receiver adopts the dots of the first page. Later ones only fill their rows.
   const bool needs_all = scan.after.bytes.empty() || scan.lists_held;
   ScanUnseenAnswer answer{.seen = needs_all ? ours : causal::abbreviate(ours, reported_gaps_max)};
-  answer.reaped = Boxed(reaped_.of(scan.partition));
+  answer.reaped = Boxed(changes_.reaped(scan.partition));
   std::size_t bytes = 0;
   RowPage page{.first = scan.first, .last = scan.last, .after = scan.after, .rows_max = scan.rows_max};
   if (!scan.lists_held)

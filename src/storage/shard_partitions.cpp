@@ -81,7 +81,7 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   slot.index.reset();
   slot.recent = {};
   slot.offers = {};
-  changes_.forget(drop.partition);
+  changes_.on_partition_reset(drop.partition);
   slot.damaged = false;
   verification_.confirm(drop.partition, verification_.stamp(drop.partition));
   slot.going = more;

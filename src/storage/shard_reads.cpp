@@ -36,14 +36,14 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
       .replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id) ||
                   causal::is_named_as_replaced(stored, write_id),
       .remembered_ms = replaced_.now_ms() - since,
-      .reaped_ms = reaped_ms_,
+      .reaped_ms = changes_.reaped_ms(),
       .received_ms = replaced_.now_ms() - since,
       .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms()),
       .found_nothing = replaced_.spilled().has_found_nothing(key, write_id)};
   // A link brings only the last of a key's writes. The others were made at another site, and are no attempts of ours.
   std::erase_if(memory.unreceived, [&](const UnreceivedActor& one) {
     const auto has_issued = [&](ClusterId site) { return causal::is_of_site(one.actor, site); };
-    return reaped_.of(partition).is_imported(one.actor) || std::ranges::any_of(other_sites_, has_issued);
+    return changes_.reaped(partition).is_imported(one.actor) || std::ranges::any_of(other_sites_, has_issued);
   });
   for (const UnreceivedActor& one : memory.unreceived) memory.received_ms = std::min(memory.received_ms, one.age_ms);
   return memory;

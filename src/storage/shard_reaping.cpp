@@ -1,11 +1,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/byte_stream.hpp"
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/retry_record.hpp"
-#include "storage/records.hpp"
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
 
@@ -41,33 +39,6 @@ causal::Seen confirmed_prefix(const causal::Seen& own, const causal::Seen& confi
 }
 
 }  // namespace
-
-Result<> Shard::load_reaped() {
-  const auto record = load_sealed_record(*engine_, reaped_record);
-  if (!record) return std::unexpected(record.error());
-  const auto damaged = reaped_.load(*engine_);
-  if (!damaged) return std::unexpected(damaged.error());
-  ByteReader in(*record);
-  reaped_ms_ = in.varint();
-  const bool by_older_release = reaped_ms_ != 0 && in.finished();
-  saved_reaped_ms_ = by_older_release ? 0 : reaped_ms_;
-  for (PartitionId partition; partition.value < slots_.size(); ++partition.value) {
-    const causal::Seen& seen = slot(partition).state.seen();
-    const bool is_damaged = std::ranges::count(*damaged, partition) > 0;
-    if (by_older_release || is_damaged) reaped_.raise(partition, ReapedDots::all_of(seen));
-    if (!record->empty()) continue;
-    // An older release has reaped nothing here, but it may have taken over the `seen` of a replica that had.
-    reaped_.raise(partition, {.for_sites = seen.maxima()});
-    saved_reaped_ms_.reset();
-  }
-  return {};
-}
-
-Result<> Shard::save_reaped() {
-  if (auto saved = reaped_.save(*engine_); !saved) return saved;
-  if (std::exchange(saved_reaped_ms_, reaped_ms_) == reaped_ms_) return {};
-  return save_sealed_record(*engine_, reaped_record, encode_reaped_record(reaped_ms_));
-}
 
 /// Reads the next spent rows after `position`, and advances it. Changes nothing, so it may run again.
 Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
@@ -119,6 +90,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   if (auto fetched = prefetch({}); !fetched) return std::unexpected(std::move(fetched.error()));
   slot.index->reaped_up_to(std::move(position));
   ReapedDots reaped;
+  std::uint64_t newest_ms = 0;
   for (auto& [key, object] : *rows) {
     // A link can bring an old value at any time, also to a new replica, which gets no row that has only a context.
     const bool needs_seen = reap.excludes || (site_ && ring::holds_plain_values(key.kind));
@@ -133,7 +105,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
       if (!goes(sibling)) continue;
       answer.dots.push_back(sibling.dot);
       reaped.add_tombstone(key.kind, sibling.dot);
-      reaped_ms_ = std::max(reaped_ms_, sibling.hlc >> 16);
+      newest_ms = std::max(newest_ms, sibling.hlc >> 16);
       // The cache vouches for this write too, so it takes over from the record.
       if (causal::is_retry_record(sibling) && (sibling.flags & causal::write_replaced_flag) != 0)
         replaced_.add(slot.life, key, causal::recorded_request(sibling));
@@ -147,7 +119,7 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     answer.reaped += gone;
     answer.rows_gone += says_nothing ? 1 : 0;
   }
-  reaped_.raise(reap.partition, reaped);
+  changes_.on_tombstones_reaped(reap.partition, reaped, newest_ms);
   answer.more = slot.index->reaped_to() != slot.index->start();
   return answer;
 }

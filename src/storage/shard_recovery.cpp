@@ -51,7 +51,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   const bool is_damaged = std::exchange(slot.damaged, false);
   ++slot.life;
   slot.offers = {};
-  changes_.forget(recover.partition);
+  changes_.on_partition_reset(recover.partition);
   slot.gained_ms = replaced_.now_ms();
   const causal::VersionVector before = slot.state.seen().base();
   causal::Seen shown;

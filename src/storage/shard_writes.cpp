@@ -88,30 +88,6 @@ bool replaces_all(const causal::Object& incoming, const causal::Object& stored, 
   return causal::brings_write(incoming, stored, seen) && std::ranges::all_of(stored.siblings, goes);
 }
 
-/// Returns the bounds for the tombstones that a merge drops, in case the sender has reaped them rather than replaced
-/// them. `alone`: the sender's own bounds do not come with the row.
-ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, const causal::Object& incoming,
-                           const ReapedDots& known, bool alone) {
-  const auto is_new = [&](const causal::Sibling& one) { return stored.find(one.dot) == nullptr; };
-  const bool brings_write = std::ranges::any_of(incoming.siblings, is_new);
-  ReapedDots at_risk;
-  for (const causal::Sibling& old : stored.siblings) {
-    if (!old.tombstone || causal::is_retry_record(old) || !incoming.context.covers(old.dot) || incoming.find(old.dot))
-      continue;
-    // A site that lacks the tombstone also lacks a later write from here, whose row then tells it of the delete.
-    const auto follows = [&](const causal::Sibling& one) {
-      if (one.dot.actor == old.dot.actor) return one.dot > old.dot;
-      return is_new(one) && one.hlc >= old.hlc && !known.is_imported(one.dot.actor);
-    };
-    if (ring::is_item(kind)) at_risk.items.advance(old.dot);
-    if (!brings_write)
-      at_risk.add_tombstone(kind, old.dot);
-    else if (alone && ring::holds_plain_values(kind) && std::ranges::none_of(incoming.siblings, follows))
-      at_risk.for_sites.advance(old.dot);
-  }
-  return at_risk;
-}
-
 }  // namespace
 
 bool Shard::is_late_attempt(const Put& put, const causal::Object& stored) {
@@ -231,7 +207,7 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
     return std::unexpected(fetched.error());
   const auto there = may_be_there(page.rows);
   if (!there) return std::unexpected(there.error());
-  if (page.reaped) raise_reaped(page.partition, *page.reaped);
+  if (page.reaped) changes_.on_page_pulled(tracked(page.partition), *page.reaped);
   std::optional<Error> passed_over;
   Done done;
   for (std::size_t i = 0; i < page.rows.size(); ++i) {
@@ -252,13 +228,8 @@ Shard::Outcome<Answer> Shard::execute(MergePage& page) {
 void Shard::adopt_pulled(const MergePage& page) {
   Slot& slot = this->slot(page.partition);
   const causal::Seen& own = slot.state.seen();
-  const ReapedDots& reaped = reaped_.of(page.partition);
-  if (!own.covers(*page.seen, reaped.items)) ++slot.missed_deletes;
-  const bool misses_deletes = !own.covers(*page.seen, reaped.of_replicas());
-  if (misses_deletes) changes_.forget(page.partition);
-  if (misses_deletes) reaped_ms_ = std::max(reaped_ms_, page.now_ms);
-  if (misses_deletes && site_)  // the peer has deferred these dots
-    slot.uncompared.join(page.seen->intersection(causal::aliases_of(own.without(*page.seen))));
+  const bool misses_deletes =
+      changes_.on_adopting_pull({page.partition, own}, *page.seen, static_cast<bool>(site_), page.now_ms);
   if (!own.covers(*page.seen)) {
     if (page.transferred) slot.gained_ms = replaced_.now_ms();
     if (misses_deletes || !page.follows_link) verification_.invalidate(page.partition);
@@ -326,8 +297,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
   const bool confirms_deadlines = !unread_.contains(partition) && !has_unseen_touch(stored, object.context);
   if (std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone))
-    reaped_.raise(partition,
-                  deletes_at_risk(key.kind, stored, object, reaped_.of(partition), incoming != Incoming::of_many));
+    changes_.on_merging(partition, key.kind, stored, object, incoming == Incoming::of_many);
   Removals removals = crosses ? prepare_linked_join(partition, stored, object) : Removals();
   removals.is_unexplained |= removes_by_alias;
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));

@@ -1,4 +1,4 @@
-#include "storage/item_changes.hpp"
+#include "storage/changes/item_changes.hpp"
 
 #include <doctest/doctest.h>
 

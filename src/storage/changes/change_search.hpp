@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "storage/change_cache.hpp"
+#include "storage/changes/change_tracker.hpp"
 #include "storage/feed_commands.hpp"
 #include "storage/row_page.hpp"
 
@@ -21,8 +21,8 @@ class ChangeSearch {
     const causal::Seen& since;  ///< resolved
   };
 
-  ChangeSearch(Engine& engine, const ChangeCache& cache, std::uint64_t now_ms)
-      : engine_(engine), cache_(cache), now_ms_(now_ms) {}
+  ChangeSearch(Engine& engine, const ChangeTracker& tracker, std::uint64_t now_ms)
+      : engine_(engine), tracker_(tracker), now_ms_(now_ms) {}
 
   /// Returns the next page of a link's pass. It may exceed the command's bytes by its first row.
   Result<Result<ChangedRows>> read(const ReadChanges& command, const Partition& partition, bool resync);
@@ -36,6 +36,9 @@ class ChangeSearch {
   bool has_walked_enough() const;
 
  private:
+  bool may_lack_deletes(const Partition& partition, ChangeTracker::Reader reader) const {
+    return tracker_.may_lack_deletes({partition.keys.partition, partition.seen}, reader, partition.since);
+  }
   /// Adds the keys' rows to the page, and returns how far it has come. It stops at a key without a row.
   Result<Result<ring::Key>> read_keys(std::vector<const ring::Key*> keys, const causal::Seen& known,
                                       std::size_t bytes_max, ChangedRows& page, bool& lacks_row);
@@ -46,7 +49,7 @@ class ChangeSearch {
                                     std::size_t bytes_max, ChangedRows& page);
 
   Engine& engine_;
-  const ChangeCache& cache_;
+  const ChangeTracker& tracker_;
   std::uint64_t now_ms_;
   std::size_t bytes_{};
   std::size_t summaries_walked_{};

@@ -1,4 +1,4 @@
-#include "storage/change_cache.hpp"
+#include "storage/changes/change_cache.hpp"
 
 #include <utility>
 

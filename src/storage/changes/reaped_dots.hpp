@@ -28,14 +28,10 @@ struct ReapedDots {
   bool is_imported(ActorId actor) const { return imported[actor] != 0; }
 
   void add_tombstone(ring::KeyKind kind, causal::Dot dot);
-  /// Returns whether a bound has risen.
-  bool join(const ReapedDots& other);
+  bool covers(const ReapedDots& other) const;
+  void join(const ReapedDots& other);
   /// Returns the bound of the deletes that a link cannot read.
   causal::VersionVector of_links() const;
-  /// Returns the same for the change feed.
-  causal::VersionVector of_feed(bool registers_only) const;
-  /// Returns the bound of all deletes.
-  causal::VersionVector of_replicas() const;
 
   friend bool operator==(const ReapedDots&, const ReapedDots&) = default;
 };

@@ -1,5 +1,6 @@
-#include "storage/reaped_dots.hpp"
+#include "storage/changes/reaped_dots.hpp"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -13,11 +14,6 @@ namespace {
 constexpr std::array reaped_bounds{&ReapedDots::items,    &ReapedDots::plain,     &ReapedDots::registers,
                                    &ReapedDots::internal, &ReapedDots::for_sites, &ReapedDots::imported,
                                    &ReapedDots::resynced};
-
-causal::VersionVector higher_of(causal::VersionVector one, const causal::VersionVector& other) {
-  one.join(other);
-  return one;
-}
 
 }  // namespace
 
@@ -42,22 +38,19 @@ void ReapedDots::add_tombstone(ring::KeyKind kind, causal::Dot dot) {
     internal.advance(dot);
 }
 
-bool ReapedDots::join(const ReapedDots& other) {
-  bool has_risen = false;
-  for (const auto bound : reaped_bounds) {
-    has_risen |= !(this->*bound).covers(other.*bound);
-    (this->*bound).join(other.*bound);
-  }
-  return has_risen;
+bool ReapedDots::covers(const ReapedDots& other) const {
+  return std::ranges::all_of(reaped_bounds, [&](const auto bound) { return (this->*bound).covers(other.*bound); });
 }
 
-causal::VersionVector ReapedDots::of_links() const { return higher_of(plain, for_sites); }
-
-causal::VersionVector ReapedDots::of_feed(bool registers_only) const {
-  return registers_only ? registers : higher_of(registers, plain);
+void ReapedDots::join(const ReapedDots& other) {
+  for (const auto bound : reaped_bounds) (this->*bound).join(other.*bound);
 }
 
-causal::VersionVector ReapedDots::of_replicas() const { return higher_of(of_links(), higher_of(registers, internal)); }
+causal::VersionVector ReapedDots::of_links() const {
+  causal::VersionVector bound = plain;
+  bound.join(for_sites);
+  return bound;
+}
 
 Bytes encode(const ReapedDots& reaped) {
   Bytes bytes;

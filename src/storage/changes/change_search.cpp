@@ -1,4 +1,4 @@
-#include "storage/change_search.hpp"
+#include "storage/changes/change_search.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -119,8 +119,8 @@ Result<Result<ChangedRows>> ChangeSearch::read(const ReadChanges& command, const
     resync |= write.deletes && reaped.covers(dot);
     relays_rows |= static_cast<bool>(write.origin);
   };
-  const bool is_cached =
-      cache_.visit({page.partition, ChangeCache::Rows::plain}, partition.seen, partition.since, std::cref(note));
+  const bool is_cached = tracker_.changes().visit({page.partition, ChangeCache::Rows::plain}, partition.seen,
+                                                  partition.since, std::cref(note));
   if (resync || !is_cached) return walk(partition, command.bytes_max, resync);
 
   // A relayed write can take the place of a tombstone that is reaped here, and that the sink's readers lack.
@@ -160,7 +160,7 @@ Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> 
 Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::size_t bytes_max, bool resync) {
   // An old write can take the place of a reaped tombstone too.
   ChangedRows page{.partition = partition.keys.partition, .reaped = partition.reaped.of_links()};
-  page.resync = resync || !partition.since.covers(partition.seen, page.reaped);
+  page.resync = resync || may_lack_deletes(partition, ChangeTracker::Reader::link);
   causal::Seen& held = page.held.emplace();
   RowPage rows = plain_rows_of(partition.keys, changed_rows_max);
   rows.needs = [&](Token, const RowSummary& row) {
@@ -203,7 +203,7 @@ Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const
     if (remains(write.key, partition.keys) && selects(command, write.key)) keys.push_back(&write.key);
   };
   const auto visit = [&](ChangeCache::Rows kind) {
-    return cache_.visit({partition.keys.partition, kind}, partition.seen, partition.since, std::cref(note));
+    return tracker_.changes().visit({partition.keys.partition, kind}, partition.seen, partition.since, std::cref(note));
   };
   if (visit(ChangeCache::Rows::registers) && (command.registers_only || visit(ChangeCache::Rows::plain))) {
     found.complete_to = keep_lowest(keys, names_max);
@@ -211,7 +211,8 @@ Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const
     return found;
   }
 
-  found.lacks_deletes = !partition.since.covers(partition.seen, partition.reaped.of_feed(command.registers_only));
+  found.lacks_deletes = may_lack_deletes(
+      partition, command.registers_only ? ChangeTracker::Reader::register_feed : ChangeTracker::Reader::feed);
   RowPage rows = plain_rows_of(partition.keys, names_max);
   rows.names_only = true;
   if (command.registers_only)

@@ -1,0 +1,167 @@
+#include "storage/changes/change_tracker.hpp"
+
+#include <algorithm>
+
+#include "base/ensure.hpp"
+#include "causal/alias.hpp"
+#include "causal/retry_record.hpp"
+#include "causal/site_actor.hpp"
+
+namespace starling::storage {
+namespace {
+
+causal::VersionVector bound_for(ChangeTracker::Reader reader, const ReapedDots& reaped) {
+  using enum ChangeTracker::Reader;
+  causal::VersionVector bound;
+  if (reader == watch) bound = reaped.items;
+  if (reader == replica || reader == link) bound = reaped.of_links();
+  if (reader == feed) bound = reaped.plain;
+  if (reader == replica || reader == feed || reader == register_feed) bound.join(reaped.registers);
+  if (reader == replica) bound.join(reaped.internal);
+  return bound;
+}
+
+/// Returns the bounds for the tombstones that a merge drops, in case the sender has reaped them rather than replaced
+/// them. `alone`: the sender's own bounds do not come with the row.
+ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, const causal::Object& incoming,
+                           const ReapedDots& known, bool alone) {
+  const auto is_new = [&](const causal::Sibling& one) { return stored.find(one.dot) == nullptr; };
+  const bool brings_write = std::ranges::any_of(incoming.siblings, is_new);
+  ReapedDots at_risk;
+  for (const causal::Sibling& old : stored.siblings) {
+    if (!old.tombstone || causal::is_retry_record(old) || !incoming.context.covers(old.dot) || incoming.find(old.dot))
+      continue;
+    // A site that lacks the tombstone also lacks a later write from here, whose row then tells it of the delete.
+    const auto follows = [&](const causal::Sibling& one) {
+      if (one.dot.actor == old.dot.actor) return one.dot > old.dot;
+      return is_new(one) && one.hlc >= old.hlc && !known.is_imported(one.dot.actor);
+    };
+    if (ring::is_item(kind)) at_risk.items.advance(old.dot);
+    if (!brings_write)
+      at_risk.add_tombstone(kind, old.dot);
+    else if (alone && ring::holds_plain_values(kind) && std::ranges::none_of(incoming.siblings, follows))
+      at_risk.for_sites.advance(old.dot);
+  }
+  return at_risk;
+}
+
+}  // namespace
+
+Result<> ChangeTracker::load(Engine& engine, std::span<const Partition> partitions) {
+  ensure(!has_readers(), "no cache outlasts the state that it describes");
+  memory_.clear();
+  const auto gaps = reaped_.load(engine);
+  if (!gaps) return std::unexpected(gaps.error());
+  for (const auto& [id, seen] : partitions) {
+    if (gaps->reaped_by_older_release || std::ranges::count(gaps->damaged, id) > 0)
+      reaped_.raise(id, ReapedDots::all_of(seen));
+    // An older release has reaped nothing here, but it may have taken over the `seen` of a replica that had.
+    if (gaps->has_no_record) reaped_.raise(id, {.for_sites = seen.maxima()});
+  }
+  return {};
+}
+
+// --- Events ---
+
+void ChangeTracker::on_row_written(Partition partition, const ring::Key& key, const causal::Object& row,
+                                   ClusterId origin, std::uint64_t now_ms) {
+  if (!item_changes_.empty()) item_changes_.record(key, row, partition.seen, now_ms);
+  if (!changes_.empty()) changes_.record(partition.id, key, row, origin, now_ms);
+}
+
+void ChangeTracker::on_tombstones_reaped(PartitionId partition, const ReapedDots& tombstones,
+                                         std::uint64_t written_ms) {
+  reaped_.raise(partition, tombstones);
+  reaped_.raise_newest(written_ms);
+}
+
+void ChangeTracker::on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
+                               const causal::Object& incoming, bool has_bounds) {
+  reaped_.raise(partition, deletes_at_risk(kind, stored, incoming, reaped(partition), !has_bounds));
+}
+
+void ChangeTracker::on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot) {
+  ReapedDots bounds;
+  bounds.add_tombstone(kind, dot);
+  reaped_.raise(partition, bounds);
+  drop_caches(partition);
+}
+
+void ChangeTracker::on_writes_lost(PartitionId partition, causal::Dot dot) {
+  const causal::VersionVector bound({dot});
+  reaped_.raise(partition, {.items = bound, .registers = bound});
+  drop_caches(partition);
+}
+
+void ChangeTracker::on_page_pulled(Partition partition, const ReapedDots& of_sender) { raise(partition, of_sender); }
+
+bool ChangeTracker::on_adopting_pull(Partition partition, const causal::Seen& pulled, bool is_linked,
+                                     std::uint64_t unix_ms) {
+  // This replica is the reader here, and has just taken over the sender's bounds.
+  const auto& [id, own] = partition;
+  if (may_lack_deletes({id, pulled}, Reader::watch, own)) ++memory_[id].item_generation;
+  if (!may_lack_deletes({id, pulled}, Reader::replica, own)) return false;
+  changes_.forget(id);
+  reaped_.raise_newest(unix_ms);
+  // The sender has deferred these dots.
+  if (is_linked) memory_[id].uncompared.join(pulled.intersection(causal::aliases_of(own.without(pulled))));
+  return true;
+}
+
+void ChangeTracker::on_offer_received(Partition partition, const causal::Offer& offer) {
+  reaped_.raise(partition.id, {.for_sites = offer.reaped});
+  if (causal::is_outdated(offer, partition.seen))
+    memory_[partition.id].uncompared.join(causal::uncompared_dots(offer, partition.seen));
+}
+
+void ChangeTracker::on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site) {
+  const causal::Seen gained = offer.seen.without(partition.seen);
+  reaped_.raise(partition.id, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site))));
+  if (!offer.compared) return;
+  raise(partition, {.resynced = gained.maxima()});
+  changes_.forget(partition.id);
+}
+
+void ChangeTracker::on_commit_failed() {
+  item_changes_.clear();
+  changes_.clear();
+}
+
+void ChangeTracker::raise(Partition partition, const ReapedDots& bounds) {
+  const auto& [id, seen] = partition;
+  const causal::VersionVector& resynced = reaped(id).resynced;
+  if (!resynced.covers(bounds.resynced)) memory_[id].before_resync.join(seen.without(seen.up_to(resynced)));
+  reaped_.raise(id, bounds);
+}
+
+void ChangeTracker::drop_caches(PartitionId partition) {
+  ++memory_[partition].item_generation;
+  changes_.forget(partition);
+}
+
+// --- Questions ---
+
+bool ChangeTracker::may_lack_deletes(Partition partition, Reader reader, const causal::Seen& since) const {
+  return !since.covers(partition.seen, bound_for(reader, reaped(partition.id)));
+}
+
+ChangeTracker::Arrival ChangeTracker::arrival_of(Partition partition, const causal::Seen& values) const {
+  if (values.empty()) return Arrival::complete;
+  const causal::Seen held = causal::with_aliases(values).intersection(partition.seen);
+  if (!memory_of(partition.id).before_resync.covers(held, reaped(partition.id).resynced)) return Arrival::skipped;
+  return held.covers(values) ? Arrival::complete : Arrival::pending;
+}
+
+ItemChanges::Found ChangeTracker::find_items(Partition partition, const ring::ItemRange& range,
+                                             const ItemChanges::Wanted& wanted, std::size_t limit,
+                                             std::uint64_t now_ms) {
+  return item_changes_.find(range, wanted, limit, {partition.seen, memory_of(partition.id).item_generation}, now_ms);
+}
+
+const ChangeTracker::Memory& ChangeTracker::memory_of(PartitionId partition) const {
+  static const Memory nothing;
+  const auto found = memory_.find(partition);
+  return found != memory_.end() ? found->second : nothing;
+}
+
+}  // namespace starling::storage

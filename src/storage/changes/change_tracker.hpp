@@ -1,0 +1,151 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+
+#include "causal/offer.hpp"
+#include "storage/changes/change_cache.hpp"
+#include "storage/changes/item_changes.hpp"
+#include "storage/changes/reaped_records.hpp"
+
+namespace starling::storage {
+
+/// Tells the readers of a shard which keys have changed, and whether a delete may be missing from that answer. The
+/// readers are other replicas, links, the change feed and watches. They rely on one rule:
+///
+///   If a reader holds a value that this replica has dropped, its next complete pass either names that key, or says
+///   that deletes may be missing.
+///
+/// A reader's position is a set of dots, and a key is named if it has had a dot outside that set. The rows show such
+/// dots until their tombstones are reaped. After that, two caches may still name the key: ChangeCache for links and the
+/// feed, and ItemChanges for watches. Otherwise the *bounds*, ReapedDots, say which readers may have missed it.
+///
+/// The shard reports events, and this class draws the consequences:
+///
+/// | Event                | Bounds that rise     | Caches dropped   | Why                                             |
+/// |----------------------|----------------------|------------------|-------------------------------------------------|
+/// | on_row_written       |                      |                  | Both caches record the new dots.                |
+/// | on_tombstones_reaped | of the keys' kinds   |                  | A walk no longer finds these deletes.           |
+/// | on_merging           | of the key's kind    |                  | The sender may have reaped the tombstone that   |
+/// |                      |                      |                  | the merge drops. The caches still name it.      |
+/// | on_value_lost        | of the key's kind    | both             | No row and no cache names the key.              |
+/// | on_writes_lost       | items, registers     | both             | Likewise. Links bring only plain values back.   |
+/// | on_page_pulled       | all of the sender's  |                  | They belong to the dots that the pull adopts.   |
+/// | on_adopting_pull     |                      | each that misses | The dots may stand for deletes that no row has  |
+/// |                      |                      | a delete         | brought.                                        |
+/// | on_offer_received    | for_sites            |                  | A third site may lack what the source reaped.   |
+/// | on_adopting_offer    | imported; after a    | ChangeCache,     | A resync has replaced the deletes by tombstones |
+/// |                      | resync also resynced | after a resync   | only for the values that were here.             |
+/// | on_partition_reset   |                      | both             | `seen` shrinks, so old dots can arrive again.   |
+/// | on_commit_failed     |                      | all partitions'  | The next writes get the same dots.              |
+/// | load                 | all, or for_sites    |                  | A record is damaged, or older than the bounds.  |
+///
+/// No bound falls, not even when its partition is dropped. A bound that is too high only makes a reader start again.
+/// tests/contract/links_model_test.cpp checks the rule.
+class ChangeTracker {
+ public:
+  /// They differ in the deletes that concern them.
+  enum class Reader : std::uint8_t {
+    replica,        ///< all
+    link,           ///< those of plain keys and items, also if only another site can miss them
+    feed,           ///< those of clients' keys and items
+    register_feed,  ///< those of atomic keys and items
+    watch,          ///< those of items
+  };
+  enum class Arrival : std::uint8_t {
+    pending,   ///< this replica has not seen all of the values
+    complete,  ///< a delete of any of them leaves a tombstone here
+    skipped,   ///< a resync may have adopted one's dot, although the value was deleted before it came here
+  };
+  /// A partition, with the dots that this replica has seen before the event.
+  struct Partition {
+    PartitionId id;
+    const causal::Seen& seen;
+  };
+
+  ChangeTracker(std::size_t change_bytes, std::size_t item_change_bytes)
+      : changes_(change_bytes), item_changes_(item_change_bytes) {}
+
+  /// Reads the bounds, and forgets what is known only in memory about these partitions, which must be all.
+  Result<> load(Engine& engine, std::span<const Partition> partitions);
+  /// Writes the bounds that have risen, in the current transaction.
+  Result<> save(Engine& engine) { return reaped_.save(engine); }
+
+  // --- Events ---
+
+  /// Returns whether on_row_written() is needed.
+  bool has_readers() const { return !changes_.empty() || !item_changes_.empty(); }
+  /// `partition.seen` already has the row's dots. `origin`: the site from which a link has brought the row, or zero.
+  void on_row_written(Partition partition, const ring::Key& key, const causal::Object& row, ClusterId origin,
+                      std::uint64_t now_ms);
+  /// `written_ms`: when the newest of them was written, since 1970.
+  void on_tombstones_reaped(PartitionId partition, const ReapedDots& tombstones, std::uint64_t written_ms);
+  /// Call it before a row with a tombstone is joined with `incoming`. `has_bounds`: the sender's come with the row.
+  void on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
+                  const causal::Object& incoming, bool has_bounds);
+  /// A value has gone without a tombstone. `seen` is about to gain `dot`, which stands for the delete.
+  void on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot);
+  /// No replica has some writes that this site has made. `seen` is about to gain `dot`, which stands for their loss.
+  void on_writes_lost(PartitionId partition, causal::Dot dot);
+  /// Call it before the page's rows are merged.
+  void on_page_pulled(Partition partition, const ReapedDots& of_sender);
+  /// Call it before a pull's dots are adopted. Returns whether they may include deletes that no row has brought.
+  /// `unix_ms` stands for the times of those.
+  bool on_adopting_pull(Partition partition, const causal::Seen& pulled, bool is_linked, std::uint64_t unix_ms);
+  /// Call it for each offer, also for one that is outdated.
+  void on_offer_received(Partition partition, const causal::Offer& offer);
+  /// `site` is this cluster.
+  void on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site);
+  /// The partition has been dropped or recovered.
+  void on_partition_reset(PartitionId partition) { drop_caches(partition); }
+  /// Call load() next.
+  void on_commit_failed();
+
+  // --- Questions ---
+
+  /// Returns whether a reader at `since` may have missed a delete among `partition.seen` that no row shows.
+  bool may_lack_deletes(Partition partition, Reader reader, const causal::Seen& since) const;
+  /// Tells how far values that a reader has got from another replica have reached this one.
+  Arrival arrival_of(Partition partition, const causal::Seen& values) const;
+  /// Returns the dots that the other replicas' resync has not compared, as a refused offer or a pull shows. No
+  /// tombstone comes for such a value, so this replica adds one when the value goes.
+  const causal::Seen& uncompared(PartitionId partition) const { return memory_of(partition).uncompared; }
+  const ReapedDots& reaped(PartitionId partition) const { return reaped_.of(partition); }
+  /// As in WriteMemory.
+  std::uint64_t reaped_ms() const { return reaped_.newest_ms(); }
+
+  // --- The caches ---
+
+  /// Begins or continues to record these rows for ChangeSearch.
+  void follow(Partition partition, ChangeCache::Rows rows, std::uint64_t now_ms) {
+    changes_.follow({partition.id, rows}, partition.seen, now_ms);
+  }
+  const ChangeCache& changes() const { return changes_; }
+  /// These act as ItemChanges::find() and record().
+  ItemChanges::Found find_items(Partition partition, const ring::ItemRange& range, const ItemChanges::Wanted& wanted,
+                                std::size_t limit, std::uint64_t now_ms);
+  void record_walk(ItemChanges::Walk walk, const std::map<causal::Dot, Bytes>& writes) {
+    item_changes_.record(std::move(walk), writes);
+  }
+
+ private:
+  /// What is known about a partition only until a restart. Without it, readers start again more often.
+  struct Memory {
+    std::uint64_t item_generation{};  ///< a collection's log in ItemChanges is valid for one of these
+    causal::Seen uncompared{};
+    causal::Seen before_resync{};  ///< dots within ReapedDots::resynced that certainly came in another way
+  };
+
+  const Memory& memory_of(PartitionId partition) const;
+  /// Raises bounds that may include ReapedDots::resynced.
+  void raise(Partition partition, const ReapedDots& bounds);
+  void drop_caches(PartitionId partition);
+
+  ReapedRecords reaped_;
+  ChangeCache changes_;
+  ItemChanges item_changes_;
+  std::map<PartitionId, Memory> memory_;
+};
+
+}  // namespace starling::storage
