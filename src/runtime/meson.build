@@ -8,7 +8,7 @@ runtime_settings = declare_dependency(link_with: runtime_settings_lib, include_d
   dependencies: [node, storage])
 
 # Apart, because its header of the kernel and the C library's, which libuv includes, exclude each other.
-packets_lib = static_library('packets', 'net/packets.cpp', include_directories: src_include, dependencies: links)
+packets_lib = static_library('packets', 'net/packets.cpp', include_directories: src_include, dependencies: transport)
 # Apart, because its header has names of the kernel's too.
 socket_calls_lib = static_library('socket_calls', 'net/socket_calls.cpp', include_directories: src_include, dependencies: [base, liburing])
 # Apart, because the client library's headers and the gateway's are both slow to compile.
@@ -35,6 +35,6 @@ runtime_lib = static_library('runtime',
   include_directories: src_include,
   link_with: [packets_lib, socket_calls_lib, site_calls_lib],
   cpp_args: '-DSTARLING_VERSION="@0@"'.format(meson.project_version()),
-  dependencies: [runtime_settings, links, node, gateway, gateway_redis, security, os, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
+  dependencies: [runtime_settings, transport, node, gateway, gateway_redis, security, os, storage, storage_conversion, libuv, spdlog, fmt, nlohmann_json, threads])
 runtime = declare_dependency(link_with: runtime_lib, include_directories: src_include,
-  dependencies: [runtime_settings, links, node, gateway, security, os, storage, libuv, spdlog, threads])
+  dependencies: [runtime_settings, transport, node, gateway, security, os, storage, libuv, spdlog, threads])

@@ -11,7 +11,7 @@ core_objects = []
 foreach room : hash_libs + [
     base_lib, format_lib, lease_lib, ring_lib, wire_lib, port_lib, node_sound, sites_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
     redis_format_lib, redis_lua_lib, redis_lib,
-    causal_sound, storage_sound, links_sound, request_protocols_sound, cluster_protocols_sound]
+    causal_sound, storage_sound, transport_sound, request_protocols_sound, cluster_protocols_sound]
   core_objects += room.extract_all_objects(recursive: false)
 endforeach
 if is_variable('llhttp_lib')
@@ -21,7 +21,7 @@ else
   core_headers += llhttp
 endif
 planted_core_lib = static_library('planted_core',
-  causal_planted, storage_planted, links_planted, protocols_planted, node_planted, gateway_planted,
+  causal_planted, storage_planted, transport_planted, protocols_planted, node_planted, gateway_planted,
   objects: core_objects,
   include_directories: src_include, cpp_args: [planted_args, callback_args], dependencies: [fmt] + core_headers)
 

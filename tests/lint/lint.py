@@ -58,7 +58,7 @@ THIRD_PARTY = [  # (header pattern, where it may be included)
 ]
 
 CORE = ("base", "format", "causal", "ring", "wire", "port", "membership", "topology", "coordinator", "replica", "handoff",
-        "transfer", "repair", "recovery", "atomic", "expiry", "health", "admin", "node", "gateway", "links", "redis",
+        "transfer", "repair", "recovery", "atomic", "expiry", "health", "admin", "node", "gateway", "transport", "redis",
         "flow", "feed", "sites")
 # As in backup/core, the callbacks of an operation own its state together.
 CALLBACK_STYLE = ("feed", "sites")

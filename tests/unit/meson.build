@@ -23,7 +23,7 @@ subdir('python')
 small_modules = {
   'flow': ['entry', 'gate', 'read_backlog'],
   'handoff': ['delivery', 'reception'],
-  'links': ['choice', 'keepalive', 'links', 'packet_loss'],
+  'transport': ['choice', 'connections', 'keepalive', 'packet_loss'],
   'port': ['asker'],
   'recovery': ['actor_check', 'boot_id_check', 'recovering'],
   'repair': ['exchange', 'pull', 'reaping', 'scrub'],
@@ -36,7 +36,7 @@ foreach module, subjects : small_modules
     sources += module / name + '_test.cpp'
   endforeach
 endforeach
-unit_core = executable('unit_core', sources, dependencies: [protocols, links, causal, storage, test_main])
+unit_core = executable('unit_core', sources, dependencies: [protocols, transport, causal, storage, test_main])
 foreach module : small_modules.keys()
   test('unit ' + module, unit_core, args: '--source-file=*/unit/@0@/*'.format(module), suite: ['unit', module], timeout: 120)
 endforeach

@@ -29,7 +29,7 @@ std::uint64_t NetworkBytes::read(int tcp_socket, bool ipv4) {
   return info.tcpi_bytes_sent + header_bytes_;
 }
 
-links::Packets packets_of(int tcp_socket) {
+transport::Packets packets_of(int tcp_socket) {
   const tcp_info info = info_of(tcp_socket);
   return {.sent = info.tcpi_segs_out, .again = info.tcpi_total_retrans, .unanswered_retries = info.tcpi_retransmits};
 }

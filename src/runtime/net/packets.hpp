@@ -2,12 +2,12 @@
 
 #include <cstdint>
 
-#include "links/packet_loss.hpp"
+#include "transport/packet_loss.hpp"
 
 namespace starling::runtime {
 
 /// Returns the kernel's packet counts for a socket, or zeros if unavailable.
-links::Packets packets_of(int tcp_socket);
+transport::Packets packets_of(int tcp_socket);
 
 /// Counts the bytes that a socket has sent, with retransmissions and TCP and IP headers.
 class NetworkBytes {

@@ -30,7 +30,7 @@ void PeerLinks::take_in(uv_stream_t* listener) {
   links_.accept(std::move(socket), remote);
 }
 
-std::unique_ptr<links::Socket> PeerLinks::dial(const Address& to) {
+std::unique_ptr<transport::Socket> PeerLinks::dial(const Address& to) {
   auto socket = std::make_unique<PeerSocket>(loop_, queue_, credentials_);
   if (!socket->dial(to)) return nullptr;
   return socket;

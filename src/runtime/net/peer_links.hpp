@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "links/links.hpp"
+#include "transport/connections.hpp"
 #include "runtime/auth/credentials.hpp"
 #include "runtime/log/log.hpp"
 #include "runtime/log/log_limit.hpp"
@@ -15,8 +15,8 @@
 namespace starling::runtime {
 
 /// The peer port: sockets, what was sent over them, and how soon it is answered. Which connection stays, and when one
-/// is dialled or given up, is decided in links/links.hpp.
-class PeerLinks final : private links::Driver {
+/// is dialled or given up, is decided in transport/connections.hpp.
+class PeerLinks final : private transport::Driver {
  public:
   PeerLinks(Loop& loop, StreamQueue& queue, EventSink& sink, Log& log, const wire::Hello& ours,
             const Credentials& credentials);
@@ -40,12 +40,12 @@ class PeerLinks final : private links::Driver {
   std::uint64_t refused() const { return links_.refused(); }
   std::vector<port::Problem> problems() const { return links_.problems(); }
   const PeerTraffic& traffic() const { return traffic_; }
-  links::Overhead overhead() const { return links_.overhead(); }
+  transport::Overhead overhead() const { return links_.overhead(); }
   const PeerLatencies& answer_times() const { return answer_times_; }
 
  private:
   Instant now() const override { return loop_.now(); }
-  std::unique_ptr<links::Socket> dial(const Address& to) override;
+  std::unique_ptr<transport::Socket> dial(const Address& to) override;
   void deliver(NodeId from, wire::Message&& message) override;
   void tell(port::Event&& event) override { sink_.handle(std::move(event)); }
   void notice(const port::Notice& notice) override;
@@ -65,7 +65,7 @@ class PeerLinks final : private links::Driver {
   std::unique_ptr<Listener> listener_;
   PeerTraffic traffic_;
   PeerLatencies answer_times_;
-  links::Links links_;
+  transport::Connections links_;
 };
 
 }  // namespace starling::runtime

@@ -27,7 +27,7 @@ Result<> PeerSocket::dial(const Address& to) {
 
 std::uint64_t PeerSocket::transport_bytes() {
   // The difference is too small while output waits in the kernel, and a counter must not fall.
-  const std::uint64_t sent = network_bytes_.read(stream_->descriptor(), is_v4(link_->remote()));
+  const std::uint64_t sent = network_bytes_.read(stream_->descriptor(), is_v4(connection_->remote()));
   transport_bytes_ = std::max(transport_bytes_, sent - std::min(sent, taken_bytes_));
   return transport_bytes_;
 }
@@ -54,7 +54,7 @@ void PeerSocket::on_bytes(BytesView bytes) {
     if (credentials_.mode() == SecurityMode::secured) return refuse_plain(bytes);
     plain_ = true;
   }
-  link_->on_bytes(bytes);
+  connection_->on_bytes(bytes);
 }
 
 void PeerSocket::refuse_plain(BytesView first_bytes) {
@@ -63,36 +63,38 @@ void PeerSocket::refuse_plain(BytesView first_bytes) {
   const BytesView wrong_port = wire::words_at_peer_port(speaker);
   if (speaker == wire::Speaker::http || speaker == wire::Speaker::client) {
     stream_->output() += wire::refusal(speaker, wrong_port);
-    return link_->refuse({ErrorCode::malformed, std::string(wrong_port)});
+    return connection_->refuse({ErrorCode::malformed, std::string(wrong_port)});
   }
   stream_->output() += wire::tls_required_alert;
-  link_->refuse({ErrorCode::unauthenticated,
-                 fmt::format("the other side does not use TLS, and this node is secured with the cluster key {}",
-                             security::fingerprints(credentials_.keys()))});
+  connection_->refuse({ErrorCode::unauthenticated,
+                       fmt::format("the other side does not use TLS, and this node is secured with the cluster key {}",
+                                   security::fingerprints(credentials_.keys()))});
 }
 
 /// A node without a key answers a ClientHello in plain text, and older releases just close the connection.
 bool PeerSocket::dialled_node_lacks_tls() const {
-  if (!link_->dialled() || plain_ || stream_->tls() != nullptr || stream_->closing()) return false;
+  if (!connection_->dialled() || plain_ || stream_->tls() != nullptr || stream_->closing()) return false;
   if (const Error* error = stream_->tls_error()) return error->code == ErrorCode::unsupported;
   return static_cast<bool>(stream_->remote());  // a refused or reset connection has no remote address
 }
 
 void PeerSocket::on_broken(std::string_view why) {
   if (!dialled_node_lacks_tls()) {
-    if (const Error* error = stream_->tls_error()) link_->refuse(*error);
-    return link_->on_broken(why);
+    if (const Error* error = stream_->tls_error()) connection_->refuse(*error);
+    return connection_->on_broken(why);
   }
   if (credentials_.mode() == SecurityMode::secured) {
-    link_->refuse({ErrorCode::unauthenticated,
-                   fmt::format("the other side does not answer with TLS, so it has no cluster key or runs an older "
-                               "release; this node is secured with the cluster key {}",
-                               security::fingerprints(credentials_.keys()))});
-    return link_->on_broken(why);
+    connection_->refuse(
+        {ErrorCode::unauthenticated,
+         fmt::format("the other side does not answer with TLS, so it has no cluster key or runs an older "
+                     "release; this node is secured with the cluster key {}",
+                     security::fingerprints(credentials_.keys()))});
+    return connection_->on_broken(why);
   }
   plain_ = true;
   open_stream();
-  if (const auto dialled = stream_->connect(link_->remote()); !dialled) link_->on_broken(dialled.error().message);
+  if (const auto dialled = stream_->connect(connection_->remote()); !dialled)
+    connection_->on_broken(dialled.error().message);
 }
 
 }  // namespace starling::runtime

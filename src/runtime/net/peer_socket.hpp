@@ -2,16 +2,17 @@
 
 #include <optional>
 
-#include "links/link.hpp"
 #include "runtime/auth/credentials.hpp"
 #include "runtime/net/packets.hpp"
 #include "runtime/net/stream.hpp"
+#include "transport/connection.hpp"
 
 namespace starling::runtime {
 
-/// The TCP connection under a link to another node, with mutual TLS if this node has a cluster key. The link hears of
-/// it only after the handshake. In mixed mode, a dial to a node that does not speak TLS is repeated without it.
-class PeerSocket final : public links::Socket, private StreamOwner {
+/// The TCP socket under a connection to another node, with mutual TLS if this node has a cluster key. The
+/// connection hears of it only after the handshake. In mixed mode, a dial to a node that does not speak TLS is repeated
+/// without it.
+class PeerSocket final : public transport::Socket, private StreamOwner {
  public:
   PeerSocket(Loop& loop, StreamQueue& queue, const Credentials& credentials);
 
@@ -19,12 +20,12 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   Result<> dial(const Address& to);
   Address remote() const { return stream_->remote(); }
 
-  void serve(links::Link& link) override { link_ = &link; }
+  void serve(transport::Connection& connection) override { connection_ = &connection; }
   Bytes& output() override { return stream_->output(); }
   void touch() override { stream_->touch(); }
   std::size_t unsent() const override { return stream_->unsent(); }
   std::size_t unacknowledged() const override { return stream_->unacknowledged(); }
-  links::Packets packets() const override { return stream_->packets(); }
+  transport::Packets packets() const override { return stream_->packets(); }
   std::uint64_t transport_bytes() override;
   void close_when_sent() override { stream_->close_when_sent(); }
   bool has_begun_tls() const override { return stream_->uses_tls() && stream_->descriptor() >= 0; }
@@ -35,7 +36,7 @@ class PeerSocket final : public links::Socket, private StreamOwner {
  private:
   std::optional<security::TlsContext> tls_context() override { return credentials_.for_peers(); }
   bool is_peer() const override { return true; }
-  void on_connected() override { link_->on_connected(); }
+  void on_connected() override { connection_->on_connected(); }
   void on_bytes(BytesView bytes) override;
   void on_taken(std::size_t bytes) override { taken_bytes_ += bytes; }
   /// One loop iteration may produce hundreds of messages for a peer.
@@ -51,7 +52,7 @@ class PeerSocket final : public links::Socket, private StreamOwner {
   Loop& loop_;
   StreamQueue& queue_;
   const Credentials& credentials_;
-  links::Link* link_ = nullptr;
+  transport::Connection* connection_ = nullptr;
   bool plain_ = false;  ///< admitted without TLS
   NetworkBytes network_bytes_;
   std::uint64_t taken_bytes_{};  ///< of plaintext

@@ -269,7 +269,7 @@ std::size_t Stream::unacknowledged() const {
   return unsent() + static_cast<std::size_t>(in_kernel);
 }
 
-links::Packets Stream::packets() const { return socket_ >= 0 ? packets_of(socket_) : links::Packets(); }
+transport::Packets Stream::packets() const { return socket_ >= 0 ? packets_of(socket_) : transport::Packets(); }
 
 Duration Stream::stalled(Instant now) {
   // The kernel takes more only when much of its buffer is free, so a slow reader shows only in what it acknowledges.

@@ -11,7 +11,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/time.hpp"
-#include "links/packet_loss.hpp"
+#include "transport/packet_loss.hpp"
 #include "runtime/loop/handle.hpp"
 #include "runtime/loop/loop.hpp"
 #include "runtime/net/stream_queue.hpp"
@@ -84,7 +84,7 @@ class Stream {
   std::size_t unsent() const { return output_.size() + (tls_ ? tls_->unsent(waiting_bytes()) : waiting_bytes()); }
   /// Those, and what the kernel has sent without hearing that it arrived.
   std::size_t unacknowledged() const;
-  links::Packets packets() const;
+  transport::Packets packets() const;
   /// Returns the socket, or -1 before it is connected.
   int descriptor() const { return socket_; }
   /// For how long the other side has taken nothing although something waits. To be asked now and then.

@@ -89,11 +89,11 @@ void Network::count(std::size_t bytes) {
 void Network::introduce(HostIndex host, NodeId node, Address address) { links_of(host).introduce(node, address); }
 
 /// Of the process that runs there.
-links::Links& Network::links_of(HostIndex host) {
+transport::Connections& Network::links_of(HostIndex host) {
   Desk& desk = desks_[host];
   const wire::Hello hello = desk.endpoint.hello();
   if (!desk.links) {
-    desk.links = std::make_unique<links::Links>(desk, hello);
+    desk.links = std::make_unique<transport::Connections>(desk, hello);
     tick_later(host, Duration(random_.below(static_cast<std::uint64_t>(tick.count()))));
   } else if (hello.cluster != desk.cluster) {
     desk.links->join(hello.cluster);
@@ -125,7 +125,7 @@ Machines::PortState Network::port_state(HostIndex host, const Address& address) 
 
 bool Network::awake(HostIndex host) const { return desks_[host].endpoint.up() && !desks_[host].endpoint.frozen(); }
 
-void Network::accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) {
+void Network::accept(HostIndex host, std::unique_ptr<transport::Socket> socket, HostIndex from) {
   Address remote = desks_[from].endpoint.hello().peer;
   remote.port = 0;  // some port of that machine
   links_of(host).accept(std::move(socket), remote);

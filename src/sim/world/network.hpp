@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "base/random.hpp"
-#include "links/links.hpp"
+#include "transport/connections.hpp"
 #include "port/event.hpp"
 #include "sim/model/links.hpp"
 #include "sim/world/agenda.hpp"
@@ -33,7 +33,7 @@ class Endpoint {
 };
 
 /// Datagrams that are lost, doubled, damaged and overtaken; and for each process the links that it has in production
-/// (links/links.hpp), over TCP that stalls without a word.
+/// (transport/connections.hpp), over TCP that stalls without a word.
 class Network final : private Machines {
  public:
   Network(Agenda& agenda, Random random) : agenda_(agenda), random_(random) {}
@@ -72,12 +72,12 @@ class Network final : private Machines {
 
  private:
   /// The links of one process, and what they have to tell it.
-  struct Desk final : links::Driver {
+  struct Desk final : transport::Driver {
     Desk(Network& its_network, HostIndex its_host, Endpoint& its_endpoint)
         : network(its_network), host(its_host), endpoint(its_endpoint) {}
 
     Instant now() const override { return network.agenda_.now(); }
-    std::unique_ptr<links::Socket> dial(const Address& to) override { return network.tcp_.dial(host, to); }
+    std::unique_ptr<transport::Socket> dial(const Address& to) override { return network.tcp_.dial(host, to); }
     void deliver(NodeId from, wire::Message&& message) override {
       tell(port::MessageArrived{from, std::move(message)});
     }
@@ -88,7 +88,7 @@ class Network final : private Machines {
     Network& network;
     const HostIndex host;
     Endpoint& endpoint;
-    std::unique_ptr<links::Links> links;  ///< while its process runs
+    std::unique_ptr<transport::Connections> links;  ///< while its process runs
     ClusterId cluster;                    ///< that they know of
     std::uint64_t life{};
     std::uint64_t bytes_sent{};
@@ -99,12 +99,12 @@ class Network final : private Machines {
   std::optional<HostIndex> machine_at(const Address& address) const override;
   PortState port_state(HostIndex host, const Address& address) const override;
   bool awake(HostIndex host) const override;
-  void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) override;
+  void accept(HostIndex host, std::unique_ptr<transport::Socket> socket, HostIndex from) override;
   Duration delay(HostIndex from, HostIndex to) override;
   Duration delay();
   void count_sent(HostIndex host, std::size_t bytes) override { desks_[host].bytes_sent += bytes; }
 
-  links::Links& links_of(HostIndex host);
+  transport::Connections& links_of(HostIndex host);
   void tick_later(HostIndex host, Duration after);
   void tell(Desk& desk, port::Event event);
   void release(Desk& desk, NodeId about);

@@ -22,14 +22,14 @@ Duration doubled(Duration first, int tries) { return first * (1 << std::min(trie
 }  // namespace
 
 /// One process's end of a connection.
-class Tcp::End final : public links::Socket {
+class Tcp::End final : public transport::Socket {
  public:
   End(Tcp& tcp, ConnectionId id, int side) : tcp_(tcp), id_(id), side_(side) {}
   End(const End&) = delete;
   End& operator=(const End&) = delete;
   ~End() override { tcp_.close(id_, side_); }
 
-  void serve(links::Link& link) override { link_ = &link; }
+  void serve(transport::Connection& user) override { user_ = &user; }
   Bytes& output() override { return output_; }
   void touch() override {
     if (std::exchange(dirty_, true)) return;
@@ -50,13 +50,13 @@ class Tcp::End final : public links::Socket {
     if (!output_.empty()) tcp_.write(id_, side_, std::exchange(output_, {}));
     if (closing_) tcp_.end(id_, side_);
   }
-  links::Link& link() { return *link_; }
+  transport::Connection& user() { return *user_; }
 
  private:
   Tcp& tcp_;
   const ConnectionId id_;
   const int side_;
-  links::Link* link_ = nullptr;
+  transport::Connection* user_ = nullptr;
   Bytes output_;
   bool dirty_ = false;
   bool closing_ = false;
@@ -67,7 +67,7 @@ Tcp::Connection* Tcp::find(ConnectionId id) {
   return found == connections_.end() ? nullptr : &found->second;
 }
 
-std::unique_ptr<links::Socket> Tcp::dial(HostIndex from, const Address& to) {
+std::unique_ptr<transport::Socket> Tcp::dial(HostIndex from, const Address& to) {
   const ConnectionId id = ++last_connection_;
   auto end = std::make_unique<End>(*this, id, 0);
   Connection& connection = connections_[id];
@@ -96,7 +96,7 @@ void Tcp::send_syn(ConnectionId id, const Address& to, int tries) {
   accept(id, to);
   agenda_.after(back, [this, id] {
     Connection* made = find(id);
-    if (made != nullptr && made->ends[0] != nullptr) made->ends[0]->link().on_connected();
+    if (made != nullptr && made->ends[0] != nullptr) made->ends[0]->user().on_connected();
   });
 }
 
@@ -158,9 +158,9 @@ void Tcp::close(ConnectionId id, int side) {
 void Tcp::lose(ConnectionId id, int side, std::string_view why) {
   Connection* connection = find(id);
   if (connection == nullptr || connection->ends[side] == nullptr) return;
-  links::Link& link = connection->ends[side]->link();
+  transport::Connection& user = connection->ends[side]->user();
   close(id, side);
-  link.on_broken(why);
+  user.on_broken(why);
 }
 
 void Tcp::pump_later(ConnectionId id, int way, Instant at) {
@@ -197,7 +197,7 @@ void Tcp::pump(ConnectionId id, int way) {
   direction.bytes -= bytes.size();
   if (!is_open(connection, receiver)) direction.unconfirmed += bytes.size();
   if (direction.has_work()) pump_later(id, way, agenda_.now());
-  connection.ends[receiver]->link().on_bytes(bytes);
+  connection.ends[receiver]->user().on_bytes(bytes);
 }
 
 void Tcp::try_again(ConnectionId id, int way) {

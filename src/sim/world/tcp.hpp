@@ -7,9 +7,9 @@
 #include <optional>
 
 #include "base/random.hpp"
-#include "links/link.hpp"
 #include "sim/model/links.hpp"
 #include "sim/world/agenda.hpp"
+#include "transport/connection.hpp"
 
 namespace starling::sim {
 
@@ -24,7 +24,7 @@ class Machines {
   virtual PortState port_state(HostIndex host, const Address& address) const = 0;
   /// Returns whether the process is running and polling its sockets.
   virtual bool awake(HostIndex host) const = 0;
-  virtual void accept(HostIndex host, std::unique_ptr<links::Socket> socket, HostIndex from) = 0;
+  virtual void accept(HostIndex host, std::unique_ptr<transport::Socket> socket, HostIndex from) = 0;
   virtual Duration delay(HostIndex from, HostIndex to) = 0;
   virtual void count_sent(HostIndex host, std::size_t bytes) = 0;
 };
@@ -35,7 +35,7 @@ class Tcp {
  public:
   Tcp(Agenda& agenda, Links& links, Machines& machines) : agenda_(agenda), links_(links), machines_(machines) {}
 
-  std::unique_ptr<links::Socket> dial(HostIndex from, const Address& to);
+  std::unique_ptr<transport::Socket> dial(HostIndex from, const Address& to);
   /// Prepares for a process's exit. Its last output is lost unless `has_sent`.
   void on_end(HostIndex host, bool has_sent);
   /// Resets a host's connections, or only those with `peer`, dropping bytes in flight.

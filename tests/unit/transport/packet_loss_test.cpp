@@ -1,10 +1,10 @@
-#include "links/packet_loss.hpp"
+#include "transport/packet_loss.hpp"
 
 #include <doctest/doctest.h>
 
-namespace starling::links_tests {
+namespace starling::connections_tests {
 
-using namespace links;
+using namespace connections;
 
 TEST_CASE("a few packets that were sent again say nothing, many say how many get lost") {
   PacketLoss loss;
@@ -37,4 +37,4 @@ TEST_CASE("a network that has stopped to lose packets is well ten seconds later"
   CHECK_FALSE(loss.percent(Instant{111s}));
 }
 
-}  // namespace starling::links_tests
+}  // namespace starling::connections_tests

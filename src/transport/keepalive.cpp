@@ -1,11 +1,11 @@
-#include "links/keepalive.hpp"
+#include "transport/keepalive.hpp"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/planted.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
 namespace {
 
@@ -45,7 +45,8 @@ Keepalive::Verdict Keepalive::poll(Instant now, std::int64_t sent, std::int64_t 
   silence_ += elapsed;
   busy_for_ -= std::min(busy_for_, elapsed);
   if (asked_)
-    return answers_ && silence_ >= silent_after && !planted(Bug::silent_link_kept) ? Verdict::give_up : Verdict::none;
+    return answers_ && silence_ >= silent_after && !planted(Bug::silent_connection_kept) ? Verdict::give_up
+                                                                                         : Verdict::none;
   // Ping a new peer at once, so that the timeout applies as early as possible.
   if (answers_ && (!in_use() || silence_ < ping_after)) return Verdict::none;
   on_ping(sent);
@@ -54,4 +55,4 @@ Keepalive::Verdict Keepalive::poll(Instant now, std::int64_t sent, std::int64_t 
 
 Duration Keepalive::unchecked_for() const { return in_use() || silence_ < ping_after ? Duration::zero() : silence_; }
 
-}  // namespace starling::links
+}  // namespace starling::transport

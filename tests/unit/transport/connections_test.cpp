@@ -1,12 +1,12 @@
-#include "links/links.hpp"
+#include "transport/connections.hpp"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 
-namespace starling::links_tests {
+namespace starling::connections_tests {
 
-using namespace links;
+using namespace connections;
 
 namespace {
 
@@ -19,7 +19,7 @@ constexpr std::uint64_t retire_ping = keepalive_ping - 1;
 /// Records the activity on a fake socket.
 struct Made {
   Address to;
-  Link* link = nullptr;
+  Connection* connection = nullptr;
   Bytes output;
   Packets packets;
   bool closing = false;
@@ -34,7 +34,7 @@ class FakeSocket final : public Socket {
  public:
   explicit FakeSocket(Made& made) : made_(made) {}
   ~FakeSocket() override { made_.gone = true; }
-  void serve(Link& link) override { made_.link = &link; }
+  void serve(Connection& connection) override { made_.connection = &connection; }
   Bytes& output() override { return made_.output; }
   void touch() override {}
   std::size_t unsent() const override { return 0; }
@@ -65,7 +65,7 @@ struct Node : Driver {
   }
   /// Simulates an incoming connection.
   Made& connect(const Address& from) {
-    links.accept(make(from), from);
+    connections.accept(make(from), from);
     return made.back();
   }
   void send_hello(const Made& socket, std::uint64_t node, Generation generation = Generation{1},
@@ -74,20 +74,20 @@ struct Node : Driver {
     const std::size_t at = wire::begin_frame(frame);
     frame += wire::encode(wire::Hello{.node = NodeId{node}, .generation = generation, .peer = peer});
     wire::finish_frame(frame, at);
-    socket.link->on_bytes(frame);
+    socket.connection->on_bytes(frame);
   }
   static void receive(const Made& socket, const wire::Message& message) {
     Bytes frame;
-    Link::append_frame(message, frame);
-    socket.link->on_bytes(frame);
+    Connection::append_frame(message, frame);
+    socket.connection->on_bytes(frame);
   }
   static bool has_sent(const Made& socket, const wire::Message& message) {
     Bytes frame;
-    Link::append_frame(message, frame);
+    Connection::append_frame(message, frame);
     return socket.output.find(frame) != Bytes::npos;
   }
   void pass(Duration duration) {
-    for (const Instant end = time + duration; time < end; links.tick()) time = time + 250ms;
+    for (const Instant end = time + duration; time < end; connections.tick()) time = time + 250ms;
   }
   template <class Kind>
   auto count() const {
@@ -98,53 +98,53 @@ struct Node : Driver {
   std::deque<Made> made;
   std::vector<port::Event> told;
   std::vector<port::Notice> notices;
-  Links links{*this, {.node = NodeId{5}, .generation = Generation{1}, .peer = ours}};
+  Connections connections{*this, {.node = NodeId{5}, .generation = Generation{1}, .peer = ours}};
 };
 
 }  // namespace
 
 TEST_CASE_FIXTURE(Node, "a dial to an address that the node has left is not waited for") {
-  links.introduce(NodeId{6}, elsewhere);
-  CHECK(links.send(NodeId{6}, wire::StreamPing{1}) > 0);
-  links.introduce(NodeId{6}, theirs);
+  connections.introduce(NodeId{6}, elsewhere);
+  CHECK(connections.send(NodeId{6}, wire::StreamPing{1}) > 0);
+  connections.introduce(NodeId{6}, theirs);
   REQUIRE(made.size() == 2);
   CHECK(made[1].to == theirs);
   pass(250ms);
   CHECK(made[0].gone);
-  made[1].link->on_connected();
+  made[1].connection->on_connected();
   send_hello(made[1], 6);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
   CHECK(count<port::PeerDisconnected>() == 0);
 }
 
 TEST_CASE_FIXTURE(Node,
                   "the smaller id turns the other's dial away for its own, but not for long if that is not answered") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
   Made& early = connect(theirs);
   send_hello(early, 6);
   CHECK(early.closing);
   CHECK(early.output.empty());
-  CHECK(links.up() == 0);
+  CHECK(connections.up() == 0);
   pass(750ms);
   Made& late = connect(theirs);
   send_hello(late, 6);
   CHECK_FALSE(late.closing);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "a node whose dial was turned away waits for the other's, and dials again if none comes") {
-  links.introduce(NodeId{4}, theirs);
-  links.send(NodeId{4}, wire::StreamPing{1});
-  made[0].link->on_connected();
-  made[0].link->on_broken("the other side closed the connection");
-  CHECK(links.send(NodeId{4}, wire::StreamPing{2}) > 0);
+  connections.introduce(NodeId{4}, theirs);
+  connections.send(NodeId{4}, wire::StreamPing{1});
+  made[0].connection->on_connected();
+  made[0].connection->on_broken("the other side closed the connection");
+  CHECK(connections.send(NodeId{4}, wire::StreamPing{2}) > 0);
   CHECK(count<port::PeerDisconnected>() == 0);
   pass(250ms);
   REQUIRE(made.size() == 2);
-  made[1].link->on_connected();
+  made[1].connection->on_connected();
   send_hello(made[1], 4);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "nothing that an earlier process of a peer has sent arrives after a later one has connected") {
@@ -159,12 +159,12 @@ TEST_CASE_FIXTURE(Node, "nothing that an earlier process of a peer has sent arri
   CHECK(count<port::PeerDisconnected>() == 1);
   pass(250ms);
   CHECK(earlier.gone);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "a dial that is not answered is given up, told, and tried again") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
   pass(10s);
   CHECK(count<port::PeerDisconnected>() > 2);
   CHECK(made.size() > 3);
@@ -172,19 +172,19 @@ TEST_CASE_FIXTURE(Node, "a dial that is not answered is given up, told, and trie
   CHECK(std::ranges::count(made, true, &Made::gone) + 1 >= std::ssize(made));
 }
 
-TEST_CASE_FIXTURE(Node, "a link that answered once and is silent then is given up and dialled anew") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
-  made[0].link->on_connected();
+TEST_CASE_FIXTURE(Node, "a connection that answered once and is silent then is given up and dialled anew") {
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
+  made[0].connection->on_connected();
   send_hello(made[0], 6);
   Bytes answer;
-  Link::append_frame(wire::StreamAck{~std::uint64_t{0}}, answer);
-  made[0].link->on_bytes(answer);
+  Connection::append_frame(wire::StreamAck{~std::uint64_t{0}}, answer);
+  made[0].connection->on_bytes(answer);
   CHECK(count<port::MessageArrived>() == 0);
   pass(1s);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
   pass(1s);
-  CHECK(links.up() == 0);
+  CHECK(connections.up() == 0);
   CHECK(count<port::PeerDisconnected>() == 1);
   pass(250ms);
   CHECK(made.size() == 2);
@@ -192,7 +192,7 @@ TEST_CASE_FIXTURE(Node, "a link that answered once and is silent then is given u
 }
 
 TEST_CASE_FIXTURE(Node, "what is sent to a node that nothing is known of is told as disconnected") {
-  CHECK(links.send(NodeId{9}, wire::StreamPing{1}) == 0);
+  CHECK(connections.send(NodeId{9}, wire::StreamPing{1}) == 0);
   CHECK(count<port::PeerDisconnected>() == 1);
   CHECK(made.empty());
 }
@@ -210,57 +210,57 @@ TEST_CASE_FIXTURE(Node, "a forwarded write that never left is refused before the
     CHECK(reply->result.error->code == ErrorCode::unavailable);
     CHECK(std::holds_alternative<port::PeerDisconnected>(told[at + 1]));
   };
-  links.introduce(NodeId{6}, theirs);
-  CHECK(links.send(NodeId{6}, wire::ForwardWrite{.request = {1}}) > 0);
+  connections.introduce(NodeId{6}, theirs);
+  CHECK(connections.send(NodeId{6}, wire::ForwardWrite{.request = {1}}) > 0);
   CHECK(told.empty());
-  made[0].link->on_broken("connection refused");
+  made[0].connection->on_broken("connection refused");
   refused(0, 1);
-  CHECK(links.send(NodeId{6}, wire::ForwardWrite{.request = {2}}) == 0);
+  CHECK(connections.send(NodeId{6}, wire::ForwardWrite{.request = {2}}) == 0);
   refused(2, 2);
 }
 
 TEST_CASE_FIXTURE(Node, "a forwarded write that was sent is answered by nothing but its replica") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::ForwardWrite{.request = {1}});
-  made[0].link->on_connected();
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::ForwardWrite{.request = {1}});
+  made[0].connection->on_connected();
   send_hello(made[0], 6);
-  made[0].link->on_broken("connection reset");
+  made[0].connection->on_broken("connection reset");
   CHECK(count<port::MessageArrived>() == 0);
   CHECK(count<port::PeerDisconnected>() == 1);
 }
 
-TEST_CASE_FIXTURE(Node,
-                  "what is sent to an address is read there, though a copy of that node's directory has the link") {
+TEST_CASE_FIXTURE(
+    Node, "what is sent to an address is read there, though a copy of that node's directory has the connection") {
   send_hello(connect(elsewhere), 6, Generation{2}, elsewhere);
-  REQUIRE(links.up() == 1);
+  REQUIRE(connections.up() == 1);
   const std::size_t said = made[0].output.size();
-  links.send(theirs, wire::StreamPing{7});
+  connections.send(theirs, wire::StreamPing{7});
   REQUIRE(made.size() == 2);
-  made[1].link->on_connected();
+  made[1].connection->on_connected();
   const std::size_t hello = made[1].output.size();
   send_hello(made[1], 6);
   CHECK(made[1].output.size() > hello);
   CHECK(made[1].closing);
   CHECK(made[0].output.size() == said);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "a node that could not be reached is dialled as soon as it is introduced anew") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
-  made[0].link->on_broken("connection refused");
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
+  made[0].connection->on_broken("connection refused");
   CHECK(count<port::PeerDisconnected>() == 1);
-  links.introduce(NodeId{6}, elsewhere);
+  connections.introduce(NodeId{6}, elsewhere);
   REQUIRE(made.size() == 2);
   CHECK(made[1].to == elsewhere);
 }
 
 TEST_CASE_FIXTURE(Node, "a node and the address where it listens are dialled once, and both are sent what waits") {
-  links.introduce(NodeId{6}, theirs);
-  std::size_t waits = links.send(theirs, wire::StreamPing{1});
-  waits += links.send(NodeId{6}, wire::StreamPing{2});
+  connections.introduce(NodeId{6}, theirs);
+  std::size_t waits = connections.send(theirs, wire::StreamPing{1});
+  waits += connections.send(NodeId{6}, wire::StreamPing{2});
   REQUIRE(made.size() == 1);
-  made[0].link->on_connected();
+  made[0].connection->on_connected();
   const std::size_t hello = made[0].output.size();
   send_hello(made[0], 6);
   CHECK(made[0].output.size() == hello + waits);
@@ -269,23 +269,23 @@ TEST_CASE_FIXTURE(Node, "a node and the address where it listens are dialled onc
 
 TEST_CASE_FIXTURE(Node, "a node is not dialled at an address where another node is connected") {
   send_hello(connect(theirs), 6);
-  links.introduce(NodeId{7}, theirs);
-  links.send(NodeId{7}, wire::StreamPing{1});
+  connections.introduce(NodeId{7}, theirs);
+  connections.send(NodeId{7}, wire::StreamPing{1});
   pass(500ms);
   CHECK(made.size() == 1);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
-TEST_CASE_FIXTURE(Node, "a version 1 member whose link is silent from the start is given up") {
-  links.join(ClusterId{9});
+TEST_CASE_FIXTURE(Node, "a version 1 member whose connection is silent from the start is given up") {
+  connections.join(ClusterId{9});
   Bytes frame;
   const std::size_t at = wire::begin_frame(frame);
   frame += wire::encode(wire::Hello{.newest = 1, .cluster = {9}, .node = {6}, .generation = {1}, .peer = theirs});
   wire::finish_frame(frame, at);
-  connect(theirs).link->on_bytes(frame);
-  REQUIRE(links.up() == 1);
+  connect(theirs).connection->on_bytes(frame);
+  REQUIRE(connections.up() == 1);
   pass(5s);
-  CHECK(links.up() == 0);
+  CHECK(connections.up() == 0);
 }
 
 TEST_CASE_FIXTURE(Node, "a version 1 dial that reaches a later process is repeated with the newest version") {
@@ -294,16 +294,16 @@ TEST_CASE_FIXTURE(Node, "a version 1 dial that reaches a later process is repeat
     const std::size_t at = wire::begin_frame(frame);
     frame += wire::encode(wire::Hello{.newest = 1, .node = {6}, .generation = generation, .peer = theirs});
     wire::finish_frame(frame, at);
-    made.back().link->on_connected();
-    made.back().link->on_bytes(frame);
+    made.back().connection->on_connected();
+    made.back().connection->on_bytes(frame);
   };
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::FlowMark{1});
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::FlowMark{1});
   answer_in_version_1(Generation{1});
   answer_in_version_1(Generation{2});
   REQUIRE(made.size() == 3);
   SUBCASE("which was upgraded") {
-    made[2].link->on_connected();
+    made[2].connection->on_connected();
     send_hello(made[2], 6, Generation{2});
     CHECK(has_sent(made[2], wire::FlowMark{1}));
   }
@@ -311,50 +311,50 @@ TEST_CASE_FIXTURE(Node, "a version 1 dial that reaches a later process is repeat
     answer_in_version_1(Generation{2});
     answer_in_version_1(Generation{2});
   }
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "a network that loses packets is a problem, though the node is connected") {
   send_hello(connect(theirs), 6);
   made[0].packets = {.sent = 100, .again = 1};
   pass(250ms);
-  CHECK(links.problems().empty());
+  CHECK(connections.problems().empty());
   made[0].packets = {.sent = 110, .again = 31};
   pass(250ms);
-  REQUIRE(links.problems().size() == 1);
-  CHECK(links.problems()[0].what.find("28 of 100") != std::string::npos);
+  REQUIRE(connections.problems().size() == 1);
+  CHECK(connections.problems()[0].what.find("28 of 100") != std::string::npos);
 }
 
 TEST_CASE_FIXTURE(Node, "a network that lets only small packets through is a problem before requests fail by it") {
   send_hello(connect(theirs), 6);
   made[0].packets = {.sent = 1000, .again = 2, .unanswered_retries = 2};
   pass(250ms);
-  REQUIRE(links.problems().size() == 1);
-  CHECK(links.problems()[0].what.find("never arrives") != std::string::npos);
-  CHECK(links.problems()[0].advice.find("MTU") != std::string::npos);
+  REQUIRE(connections.problems().size() == 1);
+  CHECK(connections.problems()[0].what.find("never arrives") != std::string::npos);
+  CHECK(connections.problems()[0].advice.find("MTU") != std::string::npos);
 }
 
-TEST_CASE_FIXTURE(Node, "once a second a link is asked with a packet of full size, also where it is busy") {
+TEST_CASE_FIXTURE(Node, "once a second a connection is asked with a packet of full size, also where it is busy") {
   send_hello(connect(theirs), 6);
   Bytes word;
-  Link::append_frame(wire::StreamAck{7}, word);
+  Connection::append_frame(wire::StreamAck{7}, word);
   const std::size_t before = made[0].output.size();
   for (int quarter = 0; quarter < 12; ++quarter) {
     pass(250ms);
-    made[0].link->on_bytes(word);
+    made[0].connection->on_bytes(word);
   }
   const std::size_t asked = made[0].output.size() - before;
   CHECK(asked >= 3 * 1500);
   CHECK(asked < 4 * 1500);
 }
 
-TEST_CASE_FIXTURE(Node, "a link that falls silent before it has answered anything is given up too") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
-  made[0].link->on_connected();
+TEST_CASE_FIXTURE(Node, "a connection that falls silent before it has answered anything is given up too") {
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
+  made[0].connection->on_connected();
   send_hello(made[0], 6);
   pass(2s);
-  CHECK(links.up() == 0);
+  CHECK(connections.up() == 0);
 }
 
 TEST_CASE_FIXTURE(Node, "a hello that names another node than the certificate gets no answer") {
@@ -366,13 +366,13 @@ TEST_CASE_FIXTURE(Node, "a hello that names another node than the certificate ge
   CHECK(told.empty());
 }
 
-TEST_CASE_FIXTURE(Node, "a link that is no longer allowed drains and is dialled again, without a disconnection") {
+TEST_CASE_FIXTURE(Node, "a connection that is no longer allowed drains and is dialled again, without a disconnection") {
   send_hello(connect(theirs), 6);
   made[0].allowed = false;
   pass(250ms);
   CHECK(has_sent(made[0], wire::StreamPing{retire_ping}));
-  CHECK(links.send(NodeId{6}, wire::StreamPing{1}) > 0);
-  CHECK(links.send(theirs, wire::StreamPing{2}) > 0);
+  CHECK(connections.send(NodeId{6}, wire::StreamPing{1}) > 0);
+  CHECK(connections.send(theirs, wire::StreamPing{2}) > 0);
   pass(1s);
   receive(made[0], wire::StreamPing{3});
   CHECK(count<port::MessageArrived>() == 1);
@@ -383,31 +383,31 @@ TEST_CASE_FIXTURE(Node, "a link that is no longer allowed drains and is dialled 
   SUBCASE("while the peer does the same") { receive(made[0], wire::StreamPing{retire_ping}); }
   receive(made[0], wire::StreamAck{retire_ping});
   CHECK(made[0].closing);
-  made[0].link->on_broken("the other side closed the connection");
+  made[0].connection->on_broken("the other side closed the connection");
   REQUIRE(made.size() == 2);
-  made[1].link->on_connected();
+  made[1].connection->on_connected();
   send_hello(made[1], 6);
   CHECK(has_sent(made[1], wire::StreamPing{1}));
   CHECK(has_sent(made[1], wire::StreamPing{2}));
   CHECK(count<port::PeerDisconnected>() == 0);
 }
 
-TEST_CASE_FIXTURE(Node, "messages wait for the next link when the peer retires one") {
+TEST_CASE_FIXTURE(Node, "messages wait for the next connection when the peer retires one") {
   send_hello(connect(theirs), 6);
   receive(made[0], wire::StreamPing{retire_ping});
   CHECK(has_sent(made[0], wire::StreamAck{retire_ping}));
-  links.send(NodeId{6}, wire::StreamPing{1});
+  connections.send(NodeId{6}, wire::StreamPing{1});
   SUBCASE("which comes before the old one closes") { connect(theirs); }
   SUBCASE("which comes afterwards") {
-    made[0].link->on_broken("the other side closed the connection");
-    links.send(NodeId{6}, wire::StreamPing{2});
+    made[0].connection->on_broken("the other side closed the connection");
+    connections.send(NodeId{6}, wire::StreamPing{2});
     pass(250ms);
     connect(theirs);
   }
   SUBCASE("which this node dials if the peer does not") {
-    made[0].link->on_broken("the other side closed the connection");
+    made[0].connection->on_broken("the other side closed the connection");
     pass(500ms);
-    made.back().link->on_connected();
+    made.back().connection->on_connected();
   }
   REQUIRE(made.size() == 2);
   send_hello(made[1], 6);
@@ -416,7 +416,7 @@ TEST_CASE_FIXTURE(Node, "messages wait for the next link when the peer retires o
   CHECK(count<port::PeerDisconnected>() == 0);
 }
 
-TEST_CASE_FIXTURE(Node, "a peer cannot keep a forbidden link by talking on") {
+TEST_CASE_FIXTURE(Node, "a peer cannot keep a forbidden connection by talking on") {
   send_hello(connect(theirs), 6);
   made[0].allowed = false;
   for (int quarter = 0; quarter < 15 && !made[0].gone; ++quarter) {
@@ -427,20 +427,20 @@ TEST_CASE_FIXTURE(Node, "a peer cannot keep a forbidden link by talking on") {
   CHECK(count<port::PeerDisconnected>() == 1);
 }
 
-TEST_CASE_FIXTURE(Node, "a plain link is retired only when both ends have a key in common") {
+TEST_CASE_FIXTURE(Node, "a plain connection is retired only when both ends have a key in common") {
   send_hello(connect(theirs), 6);
   made[0].unused_keys = {"aa11", "bb22"};
   receive(made[0], wire::StreamPing{keepalive_ping, "....."});
   pass(250ms);
   CHECK(made[0].output.find("aa11 bb22...") != Bytes::npos);
-  CHECK(links.plain() == 1);
-  CHECK(links.problems().empty());
+  CHECK(connections.plain() == 1);
+  CHECK(connections.problems().empty());
 
   receive(made[0], wire::StreamPing{keepalive_ping, "cc33....."});
   pass(250ms);
   CHECK_FALSE(has_sent(made[0], wire::StreamPing{retire_ping}));
-  REQUIRE(links.problems().size() == 1);
-  CHECK(links.problems()[0].what.find("key cc33 and this node has aa11 bb22") != std::string::npos);
+  REQUIRE(connections.problems().size() == 1);
+  CHECK(connections.problems()[0].what.find("key cc33 and this node has aa11 bb22") != std::string::npos);
 
   receive(made[0], wire::StreamPing{keepalive_ping, "cc33 bb22....."});
   pass(250ms);
@@ -448,14 +448,14 @@ TEST_CASE_FIXTURE(Node, "a plain link is retired only when both ends have a key 
 }
 
 TEST_CASE_FIXTURE(Node, "a dial that fails to authenticate is a problem until one succeeds") {
-  links.send(theirs, wire::StreamPing{1});
-  made[0].link->on_connected();
-  made[0].link->on_bytes(wire::tls_required_alert);
-  made[0].link->on_broken("the other side closed the connection");
-  REQUIRE(links.problems().size() == 1);
-  CHECK(links.problems()[0].what.find("this node has no cluster key") != std::string::npos);
+  connections.send(theirs, wire::StreamPing{1});
+  made[0].connection->on_connected();
+  made[0].connection->on_bytes(wire::tls_required_alert);
+  made[0].connection->on_broken("the other side closed the connection");
+  REQUIRE(connections.problems().size() == 1);
+  CHECK(connections.problems()[0].what.find("this node has no cluster key") != std::string::npos);
   send_hello(connect(theirs), 6);
-  CHECK(links.problems().empty());
+  CHECK(connections.problems().empty());
 }
 
 TEST_CASE_FIXTURE(Node, "connections without a hello are bounded and do not keep a peer out") {
@@ -464,7 +464,7 @@ TEST_CASE_FIXTURE(Node, "connections without a hello are bounded and do not keep
   for (int i = 0; i < 100; ++i) connect(theirs);
   CHECK(open() == 65);
   send_hello(connect(theirs), 6);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 
   for (int i = 0; i < 400; ++i) {
     Address from = theirs;
@@ -473,7 +473,7 @@ TEST_CASE_FIXTURE(Node, "connections without a hello are bounded and do not keep
   }
   CHECK(open() == 257);
   CHECK_FALSE(early.gone);
-  CHECK(links.up() == 1);
+  CHECK(connections.up() == 1);
 }
 
 TEST_CASE_FIXTURE(Node, "a lost connection is logged, unless the peer only gave up its dial") {
@@ -482,36 +482,36 @@ TEST_CASE_FIXTURE(Node, "a lost connection is logged, unless the peer only gave 
   SUBCASE("abandoned") { expected = port::Severity::debug; }
   SUBCASE("used") { receive(made[0], wire::StreamPing{1}); }
   SUBCASE("silent") { pass(1750ms); }
-  if (!made[0].gone) made[0].link->on_broken("connection reset");
+  if (!made[0].gone) made[0].connection->on_broken("connection reset");
   REQUIRE(notices.size() == 1);
   CHECK(notices[0].severity == expected);
 }
 
-TEST_CASE_FIXTURE(Node, "messages and overhead add up to all output, also of links that are gone") {
+TEST_CASE_FIXTURE(Node, "messages and overhead add up to all output, also of connections that are gone") {
   send_hello(connect(theirs), 6);
-  const std::size_t message = links.send(NodeId{6}, wire::StreamPing{1});
+  const std::size_t message = connections.send(NodeId{6}, wire::StreamPing{1});
   receive(made[0], wire::StreamPing{keepalive_ping});
   pass(3s);
   REQUIRE(made[0].gone);
-  CHECK(message + links.overhead().hello + links.overhead().keepalive == made[0].output.size());
+  CHECK(message + connections.overhead().hello + connections.overhead().keepalive == made[0].output.size());
 }
 
 TEST_CASE_FIXTURE(Node, "a pause of this process does not time out a handshake") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
   connect(elsewhere);
   time = time + 10s;
-  links.tick();
+  connections.tick();
   REQUIRE_FALSE(made[0].gone);
   CHECK_FALSE(made[1].gone);
-  made[0].link->on_connected();
+  made[0].connection->on_connected();
   send_hello(made[0], 6);
   CHECK(has_sent(made[0], wire::StreamPing{1}));
 }
 
 TEST_CASE_FIXTURE(Node, "a slow TLS handshake is reported within two seconds, and the next one gets five") {
-  links.introduce(NodeId{6}, theirs);
-  links.send(NodeId{6}, wire::StreamPing{1});
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
   made[0].begun_tls = true;
   pass(2s);
   CHECK(count<port::PeerDisconnected>() == 1);
@@ -523,4 +523,4 @@ TEST_CASE_FIXTURE(Node, "a slow TLS handshake is reported within two seconds, an
   CHECK(made[1].gone);
 }
 
-}  // namespace starling::links_tests
+}  // namespace starling::connections_tests

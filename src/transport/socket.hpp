@@ -8,19 +8,19 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
-#include "links/packet_loss.hpp"
+#include "transport/packet_loss.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
-class Link;
+class Connection;
 
-/// A real or simulated byte stream that reports its events to a Link. Destruction closes it; sent bytes may still
+/// A real or simulated byte stream that reports its events to a Connection. Destruction closes it; sent bytes may still
 /// arrive.
 class Socket {
  public:
   virtual ~Socket() = default;
-  /// Sets the link that receives events. Called once, before any event.
-  virtual void serve(Link& link) = 0;
+  /// Sets the connection that receives events. Called once, before any event.
+  virtual void serve(Connection& connection) = 0;
   /// Returns the send buffer. Call touch() after appending.
   virtual Bytes& output() = 0;
   virtual void touch() = 0;
@@ -45,4 +45,4 @@ class Socket {
   virtual std::vector<std::string> unused_keys() const { return {}; }
 };
 
-}  // namespace starling::links
+}  // namespace starling::transport

@@ -1,8 +1,8 @@
-#include "links/packet_loss.hpp"
+#include "transport/packet_loss.hpp"
 
 #include <utility>
 
-namespace starling::links {
+namespace starling::transport {
 
 namespace {
 
@@ -33,4 +33,4 @@ std::optional<std::uint64_t> PacketLoss::percent(Instant now) const {
   return lately.again * 100 / lately.sent;
 }
 
-}  // namespace starling::links
+}  // namespace starling::transport

@@ -1,10 +1,10 @@
-#include "links/keepalive.hpp"
+#include "transport/keepalive.hpp"
 
 #include <doctest/doctest.h>
 
-namespace starling::links_tests {
+namespace starling::connections_tests {
 
-using namespace links;
+using namespace connections;
 using Verdict = Keepalive::Verdict;
 
 namespace {
@@ -104,4 +104,4 @@ TEST_CASE_FIXTURE(Watch, "a connection stays in use for ten seconds after a clie
   CHECK_FALSE(silence.in_use());
 }
 
-}  // namespace starling::links_tests
+}  // namespace starling::connections_tests

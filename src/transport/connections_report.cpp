@@ -1,36 +1,37 @@
-// The counts and problems that Links reports to the status and the metrics.
+// The counts and problems that Connections reports to the status and the metrics.
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "links/links.hpp"
+#include "transport/connections.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
-Overhead Links::overhead() const {
+Overhead Connections::overhead() const {
   Overhead total = past_overhead_;
-  for (const auto& link : links_) link->add_overhead_to(total);
+  for (const auto& connection : connections_) connection->add_overhead_to(total);
   return total;
 }
 
-std::size_t Links::plain() const {
+std::size_t Connections::plain() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      connections_, [](const auto& connection) { return connection->up() && !connection->is_authenticated(); }));
+}
+
+std::size_t Connections::up() const {
   return static_cast<std::size_t>(
-      std::ranges::count_if(links_, [](const auto& link) { return link->up() && !link->is_authenticated(); }));
+      std::ranges::count_if(peers_, [](const Peer& peer) { return peer.connection != nullptr; }));
 }
 
-std::size_t Links::up() const {
-  return static_cast<std::size_t>(std::ranges::count_if(peers_, [](const Peer& peer) { return peer.link != nullptr; }));
-}
-
-std::vector<port::Problem> Links::problems() const {
+std::vector<port::Problem> Connections::problems() const {
   std::vector<port::Problem> found;
   const Instant now = driver_.now();
   for (const auto& [address, rejection] : rejections_)
     found.push_back({fmt::format("cannot connect to the node at {}: {}", to_string(address), rejection.why),
                      "give both nodes the same file in security.cluster_key"});
   for (const Peer& peer : peers_) {
-    if (peer.link == nullptr) continue;
-    if (const auto mismatch = peer.link->key_mismatch())
+    if (peer.connection == nullptr) continue;
+    if (const auto mismatch = peer.connection->key_mismatch())
       found.push_back({fmt::format("the connection to {} stays plain: {}", to_string(peer.address), *mismatch),
                        "give both nodes the same file in security.cluster_key"});
     if (peer.loss.is_black_hole(now))
@@ -49,4 +50,4 @@ std::vector<port::Problem> Links::problems() const {
   return found;
 }
 
-}  // namespace starling::links
+}  // namespace starling::transport

@@ -5,7 +5,7 @@
 
 #include "base/time.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
 /// A connection's packet counts. Retransmissions count as sent too.
 struct Packets {
@@ -14,7 +14,7 @@ struct Packets {
   std::uint64_t unanswered_retries{};  ///< retransmissions of the oldest unacknowledged packet; a gauge
 };
 
-/// Detects packet loss to a peer, which delays or fails requests while the link stays up.
+/// Detects packet loss to a peer, which delays or fails requests while the connection stays up.
 class PacketLoss {
  public:
   void add(Instant now, Packets news);
@@ -35,4 +35,4 @@ class PacketLoss {
   std::optional<Instant> black_hole_at_;
 };
 
-}  // namespace starling::links
+}  // namespace starling::transport

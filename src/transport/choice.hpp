@@ -3,7 +3,7 @@
 #include "base/ids.hpp"
 #include "base/time.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
 /// Tie-breaking between two connections of one node pair. Both ends must reach the same result independently.
 
@@ -23,4 +23,4 @@ bool replaces(const Candidate& fresh, const Candidate& present, Duration up_for)
 /// Returns whether to reject the peer's connection because our pending dial will win.
 bool prefers_own_dial(NodeId ours, NodeId theirs, Duration dialling_for);
 
-}  // namespace starling::links
+}  // namespace starling::transport

@@ -1,10 +1,10 @@
-#include "links/choice.hpp"
+#include "transport/choice.hpp"
 
 #include <doctest/doctest.h>
 
-namespace starling::links_tests {
+namespace starling::connections_tests {
 
-using namespace links;
+using namespace connections;
 
 namespace {
 
@@ -38,4 +38,4 @@ TEST_CASE("only one end of a pair turns the other's dial away, and only while it
   CHECK_FALSE(prefers_own_dial(small, great, 1s));
 }
 
-}  // namespace starling::links_tests
+}  // namespace starling::connections_tests

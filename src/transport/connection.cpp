@@ -1,4 +1,4 @@
-#include "links/link.hpp"
+#include "transport/connection.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -10,7 +10,7 @@
 #include "port/outbox.hpp"
 #include "wire/codec.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
 namespace {
 
@@ -22,7 +22,7 @@ constexpr std::uint64_t keepalive_sequence = ~std::uint64_t{0};
 /// Marks the last frame of each direction. Older releases answer it like any ping.
 constexpr std::uint64_t retire_sequence = keepalive_sequence - 1;
 constexpr Duration retire_timeout = 3s;
-/// On a plain link, a ping's padding begins with the fingerprints of the sender's cluster keys.
+/// On a plain connection, a ping's padding begins with the fingerprints of the sender's cluster keys.
 constexpr std::string_view announced_key_characters = "0123456789abcdef ";
 constexpr std::size_t announced_keys_bytes_max = 256;
 /// The standard Ethernet MTU.
@@ -50,8 +50,8 @@ bool is_for_client(const wire::Message& message) {
 
 }  // namespace
 
-Link::Link(const Driver& driver, LinkOwner& owner, const wire::Hello& ours, std::unique_ptr<Socket> socket,
-           const Address& remote, std::optional<wire::Version> dialled)
+Connection::Connection(const Driver& driver, ConnectionOwner& owner, const wire::Hello& ours,
+                       std::unique_ptr<Socket> socket, const Address& remote, std::optional<wire::Version> dialled)
     : driver_(driver),
       owner_(owner),
       ours_(ours),
@@ -65,14 +65,14 @@ Link::Link(const Driver& driver, LinkOwner& owner, const wire::Hello& ours, std:
   socket_->serve(*this);
 }
 
-std::size_t Link::append_frame(const wire::Message& message, Bytes& out, wire::Version version) {
+std::size_t Connection::append_frame(const wire::Message& message, Bytes& out, wire::Version version) {
   const std::size_t at = wire::begin_frame(out);
   wire::encode(message, out, version);
   wire::finish_frame(out, at);
   return out.size() - at;
 }
 
-std::optional<std::size_t> Link::send(const wire::Message& message) {
+std::optional<std::size_t> Connection::send(const wire::Message& message) {
   if (!wire::is_known(message, version_)) return 0;
   const bool for_client = is_for_client(message);
   served_client_ |= for_client;
@@ -81,14 +81,14 @@ std::optional<std::size_t> Link::send(const wire::Message& message) {
   return socket_->unsent() <= output_bytes_max ? std::optional(bytes) : std::nullopt;
 }
 
-std::size_t Link::write(const wire::Message& message) {
+std::size_t Connection::write(const wire::Message& message) {
   const std::size_t bytes = append_frame(message, socket_->output(), version_);
   sent_ += static_cast<std::int64_t>(bytes);
   socket_->touch();
   return bytes;
 }
 
-void Link::send_frames(BytesView frames) {
+void Connection::send_frames(BytesView frames) {
   ensure(version_ != 0, "queued frames wait until the hellos have settled the version");
   keepalive_.on_sent(false);
   const std::size_t before = socket_->output().size();
@@ -100,7 +100,7 @@ void Link::send_frames(BytesView frames) {
   socket_->touch();
 }
 
-void Link::write_again(BytesView frames) {
+void Connection::write_again(BytesView frames) {
   wire::FrameReader reader(wire::frame_max);
   reader.feed(frames);
   Bytes& output = socket_->output();
@@ -113,39 +113,39 @@ void Link::write_again(BytesView frames) {
   }
 }
 
-void Link::close() {
+void Connection::close() {
   if (std::exchange(closing_, true)) return;
   waiting_since_ = driver_.now();
   socket_->close_when_sent();
 }
 
-void Link::retire() {
-  ensure(up_ && !retiring(), "only an established link is retired, and only once");
+void Connection::retire() {
+  ensure(up_ && !retiring(), "only an established connection is retired, and only once");
   // The stream is ordered, and the peer sends no message after its answer. So that answer proves that none is lost.
   awaits_drain_ = true;
   retire_by_ = driver_.now() + retire_timeout;
   write_keepalive(wire::StreamPing{.sequence = retire_sequence});
 }
 
-bool Link::could_use_tls() const {
+bool Connection::could_use_tls() const {
   return !their_keys_.empty() && std::ranges::any_of(socket_->unused_keys(), [this](const std::string& key) {
     return their_keys_.find(key) != std::string::npos;
   });
 }
 
-std::optional<std::string> Link::key_mismatch() const {
+std::optional<std::string> Connection::key_mismatch() const {
   const auto our_keys = socket_->unused_keys();
   if (their_keys_.empty() || our_keys.empty() || could_use_tls()) return std::nullopt;
   return fmt::format("it has the cluster key {} and this node has {}", their_keys_, fmt::join(our_keys, " "));
 }
 
-void Link::add_overhead_to(Overhead& total) const {
+void Connection::add_overhead_to(Overhead& total) const {
   total.hello += hello_bytes_;
   total.keepalive += keepalive_bytes_;
   total.transport += socket_->transport_bytes();
 }
 
-Packets Link::take_packets() {
+Packets Connection::take_packets() {
   if (std::exchange(sent_when_counted_, sent_) == sent_ && !keepalive_.in_use()) return {};  // saves a system call
   const Packets all = socket_->packets();
   const Packets before = std::exchange(counted_, all);
@@ -153,7 +153,7 @@ Packets Link::take_packets() {
       .sent = all.sent - before.sent, .again = all.again - before.again, .unanswered_retries = all.unanswered_retries};
 }
 
-std::optional<std::string_view> Link::overdue(Instant now) {
+std::optional<std::string_view> Connection::overdue(Instant now) {
   age_ += std::min(now - std::exchange(polled_, now), poll_gap_max);
   const Duration waited = now - waiting_since_;
   if (retire_by_) return now > *retire_by_ ? std::optional("timed out while being replaced") : std::nullopt;
@@ -164,7 +164,7 @@ std::optional<std::string_view> Link::overdue(Instant now) {
   return is_silent(now) ? std::optional("it does not answer") : std::nullopt;
 }
 
-bool Link::is_silent(Instant now) {
+bool Connection::is_silent(Instant now) {
   const std::size_t in_flight = keepalive_.in_use() ? socket_->unacknowledged() : 0;
   const auto verdict = keepalive_.poll(now, sent_, sent_ - static_cast<std::int64_t>(in_flight));
   if (served_client_ && now >= next_full_packet_)
@@ -174,12 +174,12 @@ bool Link::is_silent(Instant now) {
   return verdict == Keepalive::Verdict::give_up;
 }
 
-void Link::ping() {
+void Connection::ping() {
   keepalive_.on_ping(sent_);
   write_keepalive(wire::StreamPing{.sequence = keepalive_sequence});
 }
 
-void Link::ping_full_size(Instant now) {
+void Connection::ping_full_size(Instant now) {
   wire::StreamPing question{keepalive_sequence, fmt::format("{}", fmt::join(socket_->unused_keys(), " "))};
   question.padding.resize(full_packet_bytes, '.');
   next_full_packet_ = now + full_packet_period;
@@ -188,17 +188,17 @@ void Link::ping_full_size(Instant now) {
   write_keepalive(std::move(question));
 }
 
-void Link::on_broken(std::string_view why) {
+void Connection::on_broken(std::string_view why) {
   broken_ = true;
   owner_.on_lost(*this, why);
 }
 
-void Link::on_connected() {
+void Connection::on_connected() {
   connected_ = true;
   send_hello(*dialled_);
 }
 
-void Link::send_hello(wire::Version newest) {
+void Connection::send_hello(wire::Version newest) {
   wire::Hello ours = ours_;
   ours.newest = newest;
   const std::size_t at = wire::begin_frame(socket_->output());
@@ -208,7 +208,7 @@ void Link::send_hello(wire::Version newest) {
   socket_->touch();
 }
 
-void Link::on_bytes(BytesView bytes) {
+void Connection::on_bytes(BytesView bytes) {
   keepalive_.on_bytes();
   if (refused_) return;
   if (!up_ && reader_.buffered() == 0) speaker_ = wire::recognise(bytes);
@@ -228,7 +228,7 @@ void Link::on_bytes(BytesView bytes) {
   }
 }
 
-void Link::on_frame(BytesView body, Instant now) {
+void Connection::on_frame(BytesView body, Instant now) {
   waiting_since_ = now;
   received_ = true;
   auto message = wire::decode_message(body, version_);
@@ -238,7 +238,7 @@ void Link::on_frame(BytesView body, Instant now) {
   owner_.on_message(*this, std::move(*message));
 }
 
-bool Link::on_ping(const wire::StreamPing& ping) {
+bool Connection::on_ping(const wire::StreamPing& ping) {
   if (ping.sequence != keepalive_sequence && ping.sequence != retire_sequence) return false;
   write_keepalive(wire::StreamAck{ping.sequence});
   if (ping.sequence == retire_sequence && !retiring()) {
@@ -251,13 +251,13 @@ bool Link::on_ping(const wire::StreamPing& ping) {
   return true;
 }
 
-bool Link::on_ack(const wire::StreamAck& ack) {
+bool Connection::on_ack(const wire::StreamAck& ack) {
   if (ack.sequence == keepalive_sequence) keepalive_.on_answer();
   if (ack.sequence == retire_sequence && awaits_drain_) owner_.on_drained(*this);
   return ack.sequence == keepalive_sequence || ack.sequence == retire_sequence;
 }
 
-void Link::on_hello_frame(BytesView body) {
+void Connection::on_hello_frame(BytesView body) {
   auto hello = wire::decode_hello(body);
   if (!hello) return refuse(hello.error());
   // Every later message, and so every vote, is attributed to the node that the hello names.
@@ -276,7 +276,7 @@ void Link::on_hello_frame(BytesView body) {
     reader_.raise_limit(wire::frame_max);
   }
   if (allowed && !owner_.wants(*this)) {
-    // The accepting node considers the link up and may already have sent messages, so keep reading.
+    // The accepting node considers the connection up and may already have sent messages, so keep reading.
     (dialled_ ? up_ : refused_) = true;
     return close();
   }
@@ -290,7 +290,7 @@ void Link::on_hello_frame(BytesView body) {
   owner_.on_up(*this);
 }
 
-void Link::refuse(const Error& error) {
+void Connection::refuse(const Error& error) {
   refused_ = true;
   const BytesView explanation = wire::words_at_peer_port(speaker_);
   if (!up_ && !dialled_ && !explanation.empty()) socket_->output() += wire::refusal(speaker_, explanation);
@@ -300,4 +300,4 @@ void Link::refuse(const Error& error) {
   close();
 }
 
-}  // namespace starling::links
+}  // namespace starling::transport

@@ -1,6 +1,6 @@
-#include "links/choice.hpp"
+#include "transport/choice.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
 namespace {
 
@@ -24,4 +24,4 @@ bool prefers_own_dial(NodeId ours, NodeId theirs, Duration dialling_for) {
   return ours < theirs && dialling_for < own_dial_timeout;
 }
 
-}  // namespace starling::links
+}  // namespace starling::transport

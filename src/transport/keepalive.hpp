@@ -4,7 +4,7 @@
 
 #include "base/time.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
 /// A longer gap between polls means that this process was paused, which must not count against the peer.
 inline constexpr Duration poll_gap_max = 500ms;
@@ -44,4 +44,4 @@ class Keepalive {
   bool answers_ = false;
 };
 
-}  // namespace starling::links
+}  // namespace starling::transport

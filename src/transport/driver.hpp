@@ -5,13 +5,13 @@
 
 #include "base/address.hpp"
 #include "base/time.hpp"
-#include "links/socket.hpp"
 #include "port/event.hpp"
 #include "port/notice.hpp"
+#include "transport/socket.hpp"
 
-namespace starling::links {
+namespace starling::transport {
 
-/// The environment of Links: the runtime or the simulator. Implementations must not call back into Links.
+/// The environment of Connections: the runtime or the simulator. Implementations must not call back into Connections.
 class Driver {
  public:
   virtual ~Driver() = default;
@@ -27,4 +27,4 @@ class Driver {
   virtual void log(port::Severity severity, std::string_view sentence) = 0;
 };
 
-}  // namespace starling::links
+}  // namespace starling::transport
