@@ -7,7 +7,7 @@ namespace {
 bool is_background(const wire::Message& message) {
   const auto* merge = std::get_if<wire::MergeRequest>(&message);
   if (merge != nullptr) return merge->background;
-  // The rows of a link wait in feed::Runner::admit(), where the puller's own do too.
+  // The rows of a link wait in sites::Runner::admit(), where the puller's own do too.
   return flow::is_background(message) && !std::holds_alternative<wire::FeedRequest>(message) &&
          !std::holds_alternative<wire::FeedReply>(message);
 }

@@ -101,14 +101,14 @@ void Cluster::on_stop(Instant now, port::Outbox& out) {
   expiry.on_stop();
   change_requests.on_stop(out);
   run(now, out, [&] {
-    feed.server().on_stop();
+    local_site.server().on_stop();
     change_feed.on_stop();
     sites.on_stop();
   });
 }
 
 void Cluster::run(Instant now, port::Outbox& out, const std::function<void()>& work) {
-  feed.runner().run(view(now), out, work);
+  local_site.runner().run(view(now), out, work);
 }
 
 void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
@@ -133,7 +133,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
   reaches.on_peer_lost(node);
   coordinator.on_peer_lost(node, view(now), out);
   atomic.on_peer_lost(node, view(now), out);
-  run(now, out, [&] { feed.runner().on_peer_lost(node); });
+  run(now, out, [&] { local_site.runner().on_peer_lost(node); });
 }
 
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
@@ -191,10 +191,10 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
 
 void Cluster::poll_sites(Instant now, port::Outbox& out) {
   run(now, out, [&] {
-    feed.runner().poll();
+    local_site.runner().poll();
     if (ready) sites.poll();
   });
-  for (const NodeId peer : feed.replica().take_peers_ahead()) repair.on_hint_refused(peer, view(now), out);
+  for (const NodeId peer : local_site.replica().take_peers_ahead()) repair.on_hint_refused(peer, view(now), out);
   reaches.set_links(sites.reports(view(now)));
   suspensions.poll(config.link_suspend_after, view(now), out);
 }
@@ -256,7 +256,7 @@ void Cluster::handle_data_loss(Instant now, port::Outbox& out) {
   if (const auto damaged = repair.take_damaged(); !damaged.empty()) {
     recovering.recover(damaged, ring(), tickets, out);
     atomic.on_rows_lost();
-    feed.replica().on_rows_lost();
+    local_site.replica().on_rows_lost();
     transfer.start_over(damaged, view(now), out);
     repair.start_over(damaged, view(now), out);
   }
@@ -275,7 +275,7 @@ void Cluster::handle_lost_peers(Instant now, port::Outbox& out) {
   for (const NodeId node : membership.take_lost()) {
     coordinator.on_peer_lost(node, view(now), out);
     atomic.on_peer_lost(node, view(now), out);
-    run(now, out, [&] { feed.runner().on_peer_lost(node); });
+    run(now, out, [&] { local_site.runner().on_peer_lost(node); });
   }
 }
 

@@ -15,8 +15,7 @@
 #include "coordinator/coordinator.hpp"
 #include "expiry/cluster_clock.hpp"
 #include "expiry/sweep.hpp"
-#include "feed/changes/service.hpp"
-#include "feed/feed.hpp"
+#include "feed/service.hpp"
 #include "flow/entry.hpp"
 #include "handoff/handoff.hpp"
 #include "health/judge/quorum_watch.hpp"
@@ -34,6 +33,7 @@
 #include "recovery/recovering.hpp"
 #include "repair/repair.hpp"
 #include "replica/replica.hpp"
+#include "sites/local/local_site.hpp"
 #include "sites/sites.hpp"
 #include "topology/cluster_record.hpp"
 #include "topology/conductor.hpp"
@@ -70,14 +70,14 @@ struct Cluster {
             votes.incarnation() != 0,
             &flow,
             &exclusion_replica.gained(),
-            &feed.progress()};
+            &local_site.progress()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
     served_at = now;
     return view(now);
   }
-  /// Runs `work`, which may call the modules that are built on feed::Runner.
+  /// Runs `work`, which may call the modules that are built on sites::Runner.
   void run(Instant now, port::Outbox& out, const std::function<void()>& work);
   /// Returns whether this node has left the ring or was removed.
   bool stranger() const { return !roster.is_member(); }
@@ -150,9 +150,9 @@ struct Cluster {
   const health::Roster roster{boot.node, book, membership, reaches, voters, joiners, sightings};
   health::EventWatch events;
 
-  feed::Feed feed{{boot.node, boot.nonce}, recovering.partitions(), reaches};
-  feed::changes::Service change_feed{feed, record.secret, [this] { return atomic.highest_round(); }};
-  sites::Sites sites{feed, boot.nonce};
+  sites::LocalSite local_site{{boot.node, boot.nonce}, recovering.partitions(), reaches};
+  feed::Service change_feed{local_site, record.secret, [this] { return atomic.highest_round(); }};
+  sites::Sites sites{local_site, boot.nonce};
 
   admin::TokenUses token_uses{boot, tickets};
   admin::PolicyAge policy_age{roster, votes, actor_check, clock, config.users_stale_after, started};

@@ -122,9 +122,9 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
       return rooms.on_node_timer(event.ticket, now, out);
     case port::Room::feed:
       if (!rooms.cluster) return;
-      if (auto asked = rooms.cluster->feed.runner().take_request(event.ticket, rooms.wall))
+      if (auto asked = rooms.cluster->local_site.runner().take_request(event.ticket, rooms.wall))
         return (*this)(*std::move(asked));
-      return rooms.cluster->run(now, out, [&] { rooms.cluster->feed.runner().on_timer(event.ticket); });
+      return rooms.cluster->run(now, out, [&] { rooms.cluster->local_site.runner().on_timer(event.ticket); });
     default:
       if (rooms.cluster) on_timer(*rooms.cluster, event.ticket);
   }
@@ -175,8 +175,8 @@ void EventDispatch::signal_write(Cluster& cluster, port::Ticket ticket, const st
   });
   using enum port::Room;
   const bool may_be_register = ticket.room != coordinator && ticket.room != replica && ticket.room != feed;
-  if (cluster.feed.writes().count(may_be_register))
-    cluster.run(now, out, [&] { cluster.feed.writes().wake(may_be_register); });
+  if (cluster.local_site.writes().count(may_be_register))
+    cluster.run(now, out, [&] { cluster.local_site.writes().wake(may_be_register); });
 }
 
 void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const {
@@ -200,7 +200,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
     case port::Room::transfer: return cluster.transfer.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::repair: return cluster.repair.on_storage(ticket, std::move(answer), cluster.view(now), out);
     case port::Room::feed:
-      return cluster.run(now, out, [&] { cluster.feed.runner().on_stored(ticket, std::move(answer)); });
+      return cluster.run(now, out, [&] { cluster.local_site.runner().on_stored(ticket, std::move(answer)); });
     case port::Room::change:
       if (topology::ChangeTickets::owner_of(ticket) == topology::ChangeTickets::Owner::requests)
         return cluster.change_requests.on_stored(ticket, answer, cluster.view(now), out);
@@ -241,7 +241,7 @@ void EventDispatch::operator()(port::StopAsked&&) { rooms.stop(now, out); }
 
 void EventDispatch::operator()(port::SiteAnswer&& event) {
   if (auto& cluster = rooms.cluster)
-    cluster->run(now, out, [&] { cluster->feed.runner().on_answer(std::move(event)); });
+    cluster->run(now, out, [&] { cluster->local_site.runner().on_answer(std::move(event)); });
 }
 
 }  // namespace starling::node

@@ -171,7 +171,7 @@ void InquiryDispatch::operator()(port::BucketsRequest&& request) {
 
 void InquiryDispatch::operator()(port::SiteRequest&& request) {
   rooms.troubles.exclude(client);
-  if (!refused()) rooms.cluster->run(now, out, [&] { rooms.cluster->feed.server().on_client(client, request); });
+  if (!refused()) rooms.cluster->run(now, out, [&] { rooms.cluster->local_site.server().on_client(client, request); });
 }
 
 void InquiryDispatch::operator()(port::InfoRequest&&) {

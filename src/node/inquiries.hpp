@@ -51,7 +51,7 @@ struct InquiryDispatch {
   void operator()(port::PromoteRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
 
  private:
-  /// Hands the request to a module that is built on feed::Runner.
+  /// Hands the request to a module that is built on sites::Runner.
   template <class Module, class Request>
   void run_in(Module Cluster::*module, Request request) {
     rooms.troubles.exclude(client);

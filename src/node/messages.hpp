@@ -110,7 +110,7 @@ struct ClusterMessages : CommonMessages {
   template <port::OneOf<wire::FeedRequest, wire::FeedReply> Message>
   void operator()(Message&& message) {
     cluster.book.on_epoch_seen(from, message.epoch, now, out);
-    cluster.run(now, out, [&] { cluster.feed.runner().on_message(from, message); });
+    cluster.run(now, out, [&] { cluster.local_site.runner().on_message(from, message); });
   }
 
   void operator()(wire::ActorCheck&& message) {

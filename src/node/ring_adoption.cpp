@@ -107,7 +107,7 @@ void RingAdoption::adopt(Cluster& cluster, const ring::Ring& before, Instant now
   else if (buckets_with_atomic_items(before) != buckets_with_atomic_items(ring))
     cluster.coordinator.on_ring(cluster.view(now), out);  // the bucket's watches must start again
   cluster.atomic.on_ring(cluster.view(now), out);
-  cluster.feed.on_ring(ring);
+  cluster.local_site.on_ring(ring);
   cluster.announce_serving(out);
   cluster.new_lineage.on_ring(before, ring);
   if (cluster.revoked.on_policy(before.policy(), ring.policy()))

@@ -109,7 +109,7 @@ bool Rooms::heed_effects(std::size_t effects_before, Instant now, port::Outbox& 
       life = Life::halted;
     if (answer != nullptr && cluster) cluster->entry.on_answered(*answer, now);
     if (answer != nullptr && answer->token.value >= port::first_core_token)
-      effect = cluster->feed.runner().take_answer(std::move(*answer), now);
+      effect = cluster->local_site.runner().take_answer(std::move(*answer), now);
   }
   return hint_left;
 }

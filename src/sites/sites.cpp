@@ -12,11 +12,12 @@
 namespace starling::sites {
 
 struct Sites::State {
-  State(feed::Feed& own_feed, std::uint64_t boot_nonce) : feed(own_feed), homes(feed, boot_nonce), links(feed, homes) {}
+  State(LocalSite& own_feed, std::uint64_t boot_nonce)
+      : local(own_feed), homes(local, boot_nonce), links(local, homes) {}
 
   /// Runs a command, which gets the callback that answers its client.
   template <class Reply>
-  void run(port::ClientToken client, const std::function<void(feed::Callback<Reply>)>& command) {
+  void run(port::ClientToken client, const std::function<void(Callback<Reply>)>& command) {
     constexpr std::size_t commands_max = 32;
     clients.insert(client);
     if (clients.size() > commands_max)
@@ -28,17 +29,17 @@ struct Sites::State {
   }
 
   void answer(port::ClientToken client, port::ClientReply reply) {
-    if (clients.erase(client) > 0) feed.runner().out().answer(client, std::move(reply));
+    if (clients.erase(client) > 0) local.runner().out().answer(client, std::move(reply));
   }
 
-  feed::Feed& feed;
+  LocalSite& local;
   homes::Service homes;
   Links links;
   std::set<port::ClientToken> clients;  ///< that wait for an answer
 };
 
-Sites::Sites(feed::Feed& feed, std::uint64_t boot_nonce) : state_(std::make_unique<State>(feed, boot_nonce)) {
-  serve_source_requests(feed);
+Sites::Sites(LocalSite& local, std::uint64_t boot_nonce) : state_(std::make_unique<State>(local, boot_nonce)) {
+  serve_source_requests(local);
 }
 
 Sites::~Sites() = default;
@@ -46,17 +47,17 @@ Sites::~Sites() = default;
 void Sites::poll() { state_->links.poll(); }
 
 void Sites::on_client(port::ClientToken client, port::LinkAddRequest request) {
-  state_->run<port::LinkAddReply>(client, [&](const auto& then) { add_link(state_->feed, std::move(request), then); });
+  state_->run<port::LinkAddReply>(client, [&](const auto& then) { add_link(state_->local, std::move(request), then); });
 }
 
 void Sites::on_client(port::ClientToken client, const port::LinkWaitRequest& request) {
   state_->run<port::LinkWaitReply>(client,
-                                   [&](const auto& then) { wait_for_links(state_->feed.runner(), request, then); });
+                                   [&](const auto& then) { wait_for_links(state_->local.runner(), request, then); });
 }
 
 void Sites::on_client(port::ClientToken client, const port::LinkVerifyRequest& request) {
   state_->run<port::LinkVerifyReply>(client,
-                                     [&](const auto& then) { verify_link(state_->feed.runner(), request, then); });
+                                     [&](const auto& then) { verify_link(state_->local.runner(), request, then); });
 }
 
 void Sites::on_client(port::ClientToken client, port::PromoteRequest request) {

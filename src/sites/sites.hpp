@@ -4,18 +4,18 @@
 #include <memory>
 #include <vector>
 
-#include "feed/feed.hpp"
 #include "port/link_commands.hpp"
 #include "port/promotion.hpp"
+#include "sites/local/local_site.hpp"
 #include "wire/link_report.hpp"
 
 /// Links between clusters (docs/internals/sites.md).
 namespace starling::sites {
 
-/// Runs this node's share of its cluster's links, and the commands about them. The rules of feed::Runner apply.
+/// Runs this node's share of its cluster's links, and the commands about them. The rules of Runner apply.
 class Sites {
  public:
-  Sites(feed::Feed& feed, std::uint64_t boot_nonce);
+  Sites(LocalSite& local, std::uint64_t boot_nonce);
   ~Sites();
 
   /// Follows the policy and the ring, and keeps the links going. Call it about once a second while the node serves.

@@ -12,7 +12,7 @@
 namespace starling::sites {
 namespace {
 
-using OnHello = feed::Callback<wire::SiteHelloReply>;
+using OnHello = Callback<wire::SiteHelloReply>;
 
 std::vector<std::string> client_addresses(const port::MembersReply& known, const ring::Ring& ring) {
   std::set<std::string> sorted;
@@ -24,11 +24,11 @@ std::vector<std::string> client_addresses(const port::MembersReply& known, const
   return addresses;
 }
 
-void describe_site(feed::Feed& feed, ClusterId sink, bool with_seen, const OnHello& then) {
-  feed.runner().request<port::MembersReply>(
-      port::MembersRequest{}, [=, &feed](const Result<port::MembersReply>& known) {
+void describe_site(LocalSite& local, ClusterId sink, bool with_seen, const OnHello& then) {
+  local.runner().request<port::MembersReply>(
+      port::MembersRequest{}, [=, &local](const Result<port::MembersReply>& known) {
         if (!known) return then(std::unexpected(known.error()));
-        const port::View& view = feed.runner().view();
+        const port::View& view = local.runner().view();
         const ring::Consumer* consumer = view.ring.policy().sites.find_consumer(sink);
         wire::SiteHelloReply reply{.cluster = view.ring.cluster(),
                                    .partitions = view.ring.partitions(),
@@ -36,7 +36,7 @@ void describe_site(feed::Feed& feed, ClusterId sink, bool with_seen, const OnHel
                                    .members = client_addresses(*known, view.ring),
                                    .buckets = bucket_rules_of(view.ring.policy())};
         if (!with_seen) return then(std::move(reply));
-        survey_all(feed, [reply, then](Result<std::vector<wire::PartitionDots>> seen) mutable {
+        survey_all(local, [reply, then](Result<std::vector<wire::PartitionDots>> seen) mutable {
           if (!seen) return then(std::unexpected(seen.error()));
           reply.seen = *std::move(seen);
           then(std::move(reply));
@@ -44,9 +44,9 @@ void describe_site(feed::Feed& feed, ClusterId sink, bool with_seen, const OnHel
       });
 }
 
-void answer_hello(feed::Feed& feed, const feed::Caller& caller, wire::SiteHello request, const OnHello& then) {
-  if (!request.subscribe) return describe_site(feed, caller.site, request.inspect, then);
-  const ring::Policy& policy = feed.runner().ring().policy();
+void answer_hello(LocalSite& local, const Caller& caller, wire::SiteHello request, const OnHello& then) {
+  if (!request.subscribe) return describe_site(local, caller.site, request.inspect, then);
+  const ring::Policy& policy = local.runner().ring().policy();
   const ring::Consumer* consumer = policy.sites.find_consumer(caller.site);
   if (consumer != nullptr && caller.consumer.empty() && policy.find(consumer->user) != nullptr)
     return then(fail(ErrorCode::denied,
@@ -55,16 +55,15 @@ void answer_hello(feed::Feed& feed, const feed::Caller& caller, wire::SiteHello 
   const std::string user = caller.requester ? caller.requester->name : std::string();
   const ring::SitesChange change{
       .kind = ring::SitesChange::Kind::add_consumer, .name = user, .cluster = caller.site, .user = user};
-  const auto on_changed = [&feed, sink = caller.site, request, then](const Result<port::PolicyReply>& changed) {
+  const auto on_changed = [&local, sink = caller.site, request, then](const Result<port::PolicyReply>& changed) {
     if (!changed) return then(std::unexpected(changed.error()));
-    describe_site(feed, sink, request.inspect, then);
+    describe_site(local, sink, request.inspect, then);
   };
-  feed.runner().request<port::PolicyReply>(port::PolicyRequest{ring::policy_change(change)}, on_changed);
+  local.runner().request<port::PolicyReply>(port::PolicyRequest{ring::policy_change(change)}, on_changed);
 }
 
 /// Asks one replica first, since a chunk never changes. The chunk is gone only if all replicas lack it.
-void read_chunk(feed::Runner& runner, const ring::Key& key, std::size_t misses,
-                const feed::Callback<wire::SiteChunkReply>& then) {
+void read_chunk(Runner& runner, const ring::Key& key, std::size_t misses, const Callback<wire::SiteChunkReply>& then) {
   constexpr std::array levels{QuorumLevel::Kind::one, QuorumLevel::Kind::quorum, QuorumLevel::Kind::all};
   if (misses == levels.size()) return then(fail(ErrorCode::not_found, "a chunk is missing at the other site"));
   const port::GetRequest get{.key = key, .r = {levels[misses], 0}, .hidden = true};
@@ -79,8 +78,8 @@ void read_chunk(feed::Runner& runner, const ring::Key& key, std::size_t misses,
   });
 }
 
-void answer_chunk(feed::Runner& runner, const feed::Caller&, const wire::SiteChunk& request,
-                  const feed::Callback<wire::SiteChunkReply>& then) {
+void answer_chunk(Runner& runner, const Caller&, const wire::SiteChunk& request,
+                  const Callback<wire::SiteChunkReply>& then) {
   const auto key = ring::Key::from_bytes(request.key);
   if (!key || key->kind != ring::KeyKind::chunk)
     return then(fail(ErrorCode::invalid, "the key is not that of a chunk"));
@@ -89,11 +88,11 @@ void answer_chunk(feed::Runner& runner, const feed::Caller&, const wire::SiteChu
 
 }  // namespace
 
-void serve_source_requests(feed::Feed& feed) {
-  feed.serve_sites<wire::SiteHello>(std::bind_front(answer_hello, std::ref(feed)));
-  feed.serve_sites<wire::SiteChunk>(std::bind_front(answer_chunk, std::ref(feed.runner())));
-  feed.serve_sites<wire::SiteDigests>([&feed](const feed::Caller&, const wire::SiteDigests& request, auto then) {
-    read_digests(feed.runner(), request, std::move(then));
+void serve_source_requests(LocalSite& local) {
+  local.serve_sites<wire::SiteHello>(std::bind_front(answer_hello, std::ref(local)));
+  local.serve_sites<wire::SiteChunk>(std::bind_front(answer_chunk, std::ref(local.runner())));
+  local.serve_sites<wire::SiteDigests>([&local](const Caller&, const wire::SiteDigests& request, auto then) {
+    read_digests(local.runner(), request, std::move(then));
   });
 }
 

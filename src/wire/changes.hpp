@@ -11,7 +11,7 @@
 #include "base/value_type.hpp"
 #include "causal/seen.hpp"
 
-/// The change feed as nodes and sites exchange it (feed/changes/service.hpp).
+/// The change feed as nodes and sites exchange it (feed/service.hpp).
 namespace starling::wire {
 
 /// Selects among the clients' keys and items.

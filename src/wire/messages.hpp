@@ -193,7 +193,7 @@ struct FlowAck {
   friend bool operator==(const FlowAck&, const FlowAck&) = default;
 };
 
-// --- Links and the change feed (feed/runner.hpp) -----------------------------------------------
+// --- Links and the change feed (sites/runner/runner.hpp) -----------------------------------------------
 
 /// Carries a request of site_codec.hpp to another member.
 struct FeedRequest {

@@ -31,9 +31,9 @@ Result<> check_add_request(const port::LinkAddRequest& request, const ring::Poli
 /// Its steps run in the order in which they are written. An update skips from the first to subscribe().
 class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
  public:
-  LinkAddition(feed::Feed& feed, port::LinkAddRequest request, feed::Callback<port::LinkAddReply> then)
-      : feed_(feed),
-        runner_(feed.runner()),
+  LinkAddition(LocalSite& local, port::LinkAddRequest request, Callback<port::LinkAddReply> then)
+      : local_(local),
+        runner_(local.runner()),
         request_(std::move(request)),
         source_{request_.name, {}, request_.endpoint},
         then_(std::move(then)) {}
@@ -52,7 +52,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
 
  private:
   template <class Value>
-  feed::Callback<Value> on_success(void (LinkAddition::*step)(const Value&)) {
+  Callback<Value> on_success(void (LinkAddition::*step)(const Value&)) {
     return [self = shared_from_this(), step](const Result<Value>& result) {
       if (!result) return self->refuse(result.error());
       std::invoke(step, self, *result);
@@ -96,7 +96,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     const bool is_linked = sites().find_link(source_.id) != nullptr ? !hello.consumer.empty()
                                                                     : sites().find_consumer(source_.id) != nullptr;
     if (is_linked) return plan_homes(true);
-    check_for_collisions(feed_, source_, hello.seen, on_success(&LinkAddition::plan_homes));
+    check_for_collisions(local_, source_, hello.seen, on_success(&LinkAddition::plan_homes));
   }
 
   void add_warnings(const wire::SiteHelloReply& hello) {
@@ -145,11 +145,11 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     then_(std::move(reply_));
   }
 
-  feed::Feed& feed_;
-  feed::Runner& runner_;
+  LocalSite& local_;
+  Runner& runner_;
   port::LinkAddRequest request_;
   homes::Source source_;
-  feed::Callback<port::LinkAddReply> then_;
+  Callback<port::LinkAddReply> then_;
   std::vector<std::string> members_;
   homes::Plan planned_;
   port::LinkAddReply reply_;
@@ -157,10 +157,10 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
 
 }  // namespace
 
-void add_link(feed::Feed& feed, port::LinkAddRequest request, feed::Callback<port::LinkAddReply> then) {
-  if (auto checked = check_add_request(request, feed.runner().ring().policy()); !checked)
+void add_link(LocalSite& local, port::LinkAddRequest request, Callback<port::LinkAddReply> then) {
+  if (auto checked = check_add_request(request, local.runner().ring().policy()); !checked)
     return then(std::unexpected(checked.error()));
-  std::make_shared<LinkAddition>(feed, std::move(request), std::move(then))->greet();
+  std::make_shared<LinkAddition>(local, std::move(request), std::move(then))->greet();
 }
 
 }  // namespace starling::sites

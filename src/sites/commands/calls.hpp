@@ -18,8 +18,8 @@ inline std::unexpected<Error> no_such_link(const std::string& name) {
 
 /// Acts as Runner::call(), but tries again after a quick, temporary failure. Its errors are for_client().
 template <class Request>
-void call_for_client(feed::Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, const Request& request,
-                     feed::Callback<typename Request::Reply> then, int retries = 3) {
+void call_for_client(Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, const Request& request,
+                     Callback<typename Request::Reply> then, int retries = 3) {
   constexpr Duration quick = 5s;
   const auto on_reply = [=, &runner, began = runner.now()](Result<typename Request::Reply> reply) {
     if (reply) return then(std::move(reply));

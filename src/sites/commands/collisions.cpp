@@ -59,8 +59,7 @@ Result<Spans> related_partitions(const std::vector<wire::PartitionDots>& here,
   return related;
 }
 
-void compare_writes(feed::Runner& runner, const homes::Source& source, Spans related,
-                    const feed::Callback<bool>& then) {
+void compare_writes(Runner& runner, const homes::Source& source, Spans related, const Callback<bool>& then) {
   const auto index = std::make_shared<WriteIndex>();
   const Instant ends_at = runner.now() + collision_search_time;
   const auto visit = [&runner, index, ends_at](PartitionId partition, const DigestPair& pair) {
@@ -82,23 +81,23 @@ void compare_writes(feed::Runner& runner, const homes::Source& source, Spans rel
 
 }  // namespace
 
-void survey_all(feed::Feed& feed, feed::Callback<std::vector<wire::PartitionDots>> then) {
+void survey_all(LocalSite& local, Callback<std::vector<wire::PartitionDots>> then) {
   std::vector<PartitionId> all;
-  for (std::uint32_t id = 0; id < feed.runner().ring().partitions(); ++id)
+  for (std::uint32_t id = 0; id < local.runner().ring().partitions(); ++id)
     all.push_back({static_cast<std::uint16_t>(id)});
-  feed.survey(all, [count = all.size(), then = std::move(then)](std::vector<feed::Surveyed> surveyed) {
+  local.survey(all, [count = all.size(), then = std::move(then)](std::vector<Surveyed> surveyed) {
     if (surveyed.size() < count)
       return then(fail(ErrorCode::unavailable, "some partitions lack a majority: see 'kvcli status' at both sites"));
     std::vector<wire::PartitionDots> seen;
-    for (feed::Surveyed& one : surveyed) seen.push_back({one.partition, std::move(one.by_any)});
+    for (Surveyed& one : surveyed) seen.push_back({one.partition, std::move(one.by_any)});
     then(std::move(seen));
   });
 }
 
-void check_for_collisions(feed::Feed& feed, const homes::Source& source, std::vector<wire::PartitionDots> its_seen,
-                          feed::Callback<bool> then) {
-  survey_all(feed, [&runner = feed.runner(), source, there = std::move(its_seen),
-                    then = std::move(then)](const Result<std::vector<wire::PartitionDots>>& here) {
+void check_for_collisions(LocalSite& local, const homes::Source& source, std::vector<wire::PartitionDots> its_seen,
+                          Callback<bool> then) {
+  survey_all(local, [&runner = local.runner(), source, there = std::move(its_seen),
+                     then = std::move(then)](const Result<std::vector<wire::PartitionDots>>& here) {
     auto related = here ? related_partitions(*here, there, runner.ring()) : std::unexpected(here.error());
     if (!related) return then(std::unexpected(related.error()));
     compare_writes(runner, source, *std::move(related), then);

@@ -10,7 +10,7 @@ constexpr std::size_t parallel_spans = 16;
 
 class Walker : public std::enable_shared_from_this<Walker> {
  public:
-  Walker(feed::Runner& runner, DigestWalk walk, feed::Callback<Spans> then)
+  Walker(Runner& runner, DigestWalk walk, Callback<Spans> then)
       : runner_(runner), walk_(std::move(walk)), then_(std::move(then)) {}
 
   void advance() {
@@ -39,9 +39,9 @@ class Walker : public std::enable_shared_from_this<Walker> {
     advance();
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   DigestWalk walk_;
-  feed::Callback<Spans> then_;
+  Callback<Spans> then_;
   std::size_t running_{};
   bool goes_on_ = true;
   std::optional<Error> error_;
@@ -53,7 +53,7 @@ Span whole_partition(PartitionId partition, const ring::Ring& ring) {
   return {partition, {{ring.first_token(partition), ring.last_token(partition)}}};
 }
 
-void walk_digests(feed::Runner& runner, DigestWalk walk, feed::Callback<Spans> then) {
+void walk_digests(Runner& runner, DigestWalk walk, Callback<Spans> then) {
   std::make_shared<Walker>(runner, std::move(walk), std::move(then))->advance();
 }
 

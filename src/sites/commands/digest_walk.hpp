@@ -26,6 +26,6 @@ struct DigestWalk {
 };
 
 /// Runs the walk. `then` gets what is left of its spans, the begun ones first.
-void walk_digests(feed::Runner& runner, DigestWalk walk, feed::Callback<Spans> then);
+void walk_digests(Runner& runner, DigestWalk walk, Callback<Spans> then);
 
 }  // namespace starling::sites

@@ -54,8 +54,8 @@ std::uint64_t sum_of(const std::vector<wire::RowDigest>& rows) {
 /// Reads pages as a backup does, until it has enough rows or has used up its time.
 class DigestScan : public std::enable_shared_from_this<DigestScan> {
  public:
-  DigestScan(feed::Runner& runner, const wire::SiteDigests& request, format::ScanRanges ranges,
-             feed::Callback<wire::SiteDigestsReply> then)
+  DigestScan(Runner& runner, const wire::SiteDigests& request, format::ScanRanges ranges,
+             Callback<wire::SiteDigestsReply> then)
       : runner_(runner),
         scan_{.partition = request.partition,
               .r = {QuorumLevel::Kind::quorum, 0},
@@ -92,12 +92,12 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
     then_(wire::SiteDigestsReply{std::move(rows_), token_of_row(page->items.back().key)});
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   port::BackupScanRequest scan_;
   std::uint64_t sum_;
   std::size_t rows_min_;
   Instant ends_at_;
-  feed::Callback<wire::SiteDigestsReply> then_;
+  Callback<wire::SiteDigestsReply> then_;
   std::vector<wire::RowDigest> rows_;
   int retries_{};
 };
@@ -131,14 +131,14 @@ format::ScanRanges ranges_after(format::ScanRanges ranges, Token token) {
   return ranges;
 }
 
-void read_digests(feed::Runner& runner, const wire::SiteDigests& request, feed::Callback<wire::SiteDigestsReply> then) {
+void read_digests(Runner& runner, const wire::SiteDigests& request, Callback<wire::SiteDigestsReply> then) {
   auto ranges = format::decode_ranges(request.ranges);
   if (!ranges || ranges->empty()) return then(fail(ErrorCode::invalid, "a request for digests needs valid ranges"));
   std::make_shared<DigestScan>(runner, request, *std::move(ranges), std::move(then))->read_page();
 }
 
-void read_digest_pair(feed::Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
-                      const format::ScanRanges& ranges, feed::Callback<DigestPair> then) {
+void read_digest_pair(Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
+                      const format::ScanRanges& ranges, Callback<DigestPair> then) {
   read_digests(runner, {partition, format::encode_ranges(ranges)}, [=, &runner](Result<wire::SiteDigestsReply> here) {
     if (!here) return then(std::unexpected(here.error()));
     const format::ScanRanges read = ranges_up_to(ranges, here->reached);

@@ -2,14 +2,14 @@
 
 #include <vector>
 
-#include "feed/runner.hpp"
 #include "format/backup_formats.hpp"
+#include "sites/runner/runner.hpp"
 #include "wire/link_messages.hpp"
 
 namespace starling::sites {
 
 /// Answers the request from this cluster's data.
-void read_digests(feed::Runner& runner, const wire::SiteDigests& request, feed::Callback<wire::SiteDigestsReply> then);
+void read_digests(Runner& runner, const wire::SiteDigests& request, Callback<wire::SiteDigestsReply> then);
 
 /// The digests of both sites in the same ranges, up to the token `reached`.
 struct DigestPair {
@@ -18,8 +18,8 @@ struct DigestPair {
 };
 
 /// Reads the first digests in the ranges at both sites. If they are equal, only their sum crosses the link.
-void read_digest_pair(feed::Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
-                      const format::ScanRanges& ranges, feed::Callback<DigestPair> then);
+void read_digest_pair(Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
+                      const format::ScanRanges& ranges, Callback<DigestPair> then);
 
 /// Returns the token of a key in a DigestPair.
 Token token_of_row(const Bytes& key);

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
-#include "feed/ask_members.hpp"
 #include "sites/commands/calls.hpp"
 #include "sites/commands/digest_walk.hpp"
 #include "sites/commands/wait.hpp"
+#include "sites/runner/ask_members.hpp"
 
 namespace starling::sites {
 namespace {
@@ -109,7 +109,7 @@ std::optional<Error> fault_in(const Result<port::LinkWaitReply>& waited) {
 
 class Verifier : public std::enable_shared_from_this<Verifier> {
  public:
-  Verifier(feed::Runner& runner, ring::Link link, bool repairs, feed::Callback<port::LinkVerifyReply> then)
+  Verifier(Runner& runner, ring::Link link, bool repairs, Callback<port::LinkVerifyReply> then)
       : runner_(runner), link_(std::move(link)), repairs_(repairs), reply_{link_.name}, then_(std::move(then)) {}
 
   void scan(Spans spans) {
@@ -175,8 +175,8 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
   void start_resyncs() {
     std::set<PartitionId> wanted;
     for (const auto& [key, both] : suspects_) wanted.insert(runner_.ring().partition_of(token_of_row(key)));
-    feed::ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
-                      std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
+    ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
+                std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
   }
 
   void on_resyncs_started(std::set<PartitionId> wanted, const std::map<NodeId, wire::LinkResyncReply>& replies) {
@@ -193,11 +193,11 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
     then_(for_client({error.code, fmt::format("cannot compare with {}: {}", link_.name, error.message)}));
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   ring::Link link_;
   bool repairs_;
   port::LinkVerifyReply reply_;
-  feed::Callback<port::LinkVerifyReply> then_;
+  Callback<port::LinkVerifyReply> then_;
   ComparedKeys suspects_;
   ComparedKeys unchanged_;           ///< the suspects that the present round has confirmed
   std::optional<Error> link_fault_;  ///< of the last wait
@@ -206,8 +206,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
 
 }  // namespace
 
-void verify_link(feed::Runner& runner, const port::LinkVerifyRequest& request,
-                 feed::Callback<port::LinkVerifyReply> then) {
+void verify_link(Runner& runner, const port::LinkVerifyRequest& request, Callback<port::LinkVerifyReply> then) {
   auto link = link_to_verify(request.name, runner.ring().policy().sites);
   if (!link) return then(std::unexpected(link.error()));
   auto spans = decode_spans(request.cursor, runner.ring());

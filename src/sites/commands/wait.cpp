@@ -82,7 +82,7 @@ Result<> check_direction(const Direction& direction, const ring::Sites& sites) {
 
 class Waiter : public std::enable_shared_from_this<Waiter> {
  public:
-  Waiter(feed::Runner& runner, WaitCursor cursor, feed::Callback<port::LinkWaitReply> then)
+  Waiter(Runner& runner, WaitCursor cursor, Callback<port::LinkWaitReply> then)
       : runner_(runner), cursor_(std::move(cursor)), then_(std::move(then)) {}
 
   void poll() {
@@ -160,15 +160,14 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     if (then_) std::exchange(then_, nullptr)(std::move(result));
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   WaitCursor cursor_;
-  feed::Callback<port::LinkWaitReply> then_;  ///< null once it was called
+  Callback<port::LinkWaitReply> then_;  ///< null once it was called
 };
 
 }  // namespace
 
-void wait_for_links(feed::Runner& runner, const port::LinkWaitRequest& request,
-                    feed::Callback<port::LinkWaitReply> then) {
+void wait_for_links(Runner& runner, const port::LinkWaitRequest& request, Callback<port::LinkWaitReply> then) {
   auto cursor =
       request.cursor.empty() ? first_cursor(request.name, runner.ring().policy().sites) : decode_cursor(request.cursor);
   if (!cursor) return then(std::unexpected(cursor.error()));

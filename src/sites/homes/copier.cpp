@@ -163,7 +163,7 @@ void Copier::read() {
   // The first partitions of a request have priority, so they take turns.
   std::ranges::rotate(asked, asked.begin() + static_cast<std::ptrdiff_t>(++rounds_ % asked.size()));
   wire::SiteChanges request{{}, selection_.filter(), reply_bytes_, change_wait};
-  for (const PartitionPtr& partition : asked) request.partitions.push_back({partition->id, partition->position->feed});
+  for (const PartitionPtr& partition : asked) request.partitions.push_back({partition->id, partition->position->local});
 
   open_parts_ = 1;
   round_began_ = runner_.now();
@@ -205,7 +205,7 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   }
   is_behind_ |= page.behind;
   if (page.behind && page.position.empty()) return;  // it has not had its turn
-  if (!page.position.empty()) next.feed = std::move(page.position);
+  if (!page.position.empty()) next.local = std::move(page.position);
   if (page.first_pass) next.compared_to = page.reached;
   next.version_max = std::max(next.version_max, reply.version_max);
   const Pass reached{{reply.time_ms, context->requested}, reply.epoch};

@@ -6,10 +6,10 @@
 #include <optional>
 #include <vector>
 
-#include "feed/runner.hpp"
 #include "sites/homes/page_writer.hpp"
 #include "sites/homes/saved_position.hpp"
 #include "sites/homes/source.hpp"
+#include "sites/runner/runner.hpp"
 #include "wire/home_messages.hpp"
 
 namespace starling::sites::homes {
@@ -21,7 +21,7 @@ namespace starling::sites::homes {
 class Copier : public std::enable_shared_from_this<Copier> {
  public:
   /// `session` must be unique.
-  Copier(feed::Runner& runner, std::uint64_t session) : runner_(runner), session_(session) {}
+  Copier(Runner& runner, std::uint64_t session) : runner_(runner), session_(session) {}
 
   /// Takes the present assignment, and starts all work that is due.
   void poll(Assignment assignment);
@@ -79,7 +79,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
 
   std::uint64_t scope() const { return hash_words(history_, selection_.hash()); }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   std::uint64_t session_;
   Assignment assignment_;
   Selection selection_;

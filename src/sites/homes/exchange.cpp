@@ -13,7 +13,7 @@ std::unexpected<Error> homes_not_agreed() {
               "the two sites have not agreed on the homes of atomic keys: run 'kvcli link add' again");
 }
 
-wire::SiteHomesReply homes_reply(const feed::Runner& runner, std::uint64_t known) {
+wire::SiteHomesReply homes_reply(const Runner& runner, std::uint64_t known) {
   Bytes homes = ring::encode(own_homes(runner));
   if (hash64(homes) == known) homes.clear();
   return {std::move(homes), runner.ring().epoch(), runner.view().time.earliest.unix_ms};
@@ -29,8 +29,8 @@ Result<ring::HomesChange> decode_change(BytesView homes, const std::optional<Byt
   return ring::HomesChange{*next, *present};
 }
 
-void answer_homes(feed::Runner& runner, const feed::Caller& caller, const wire::SiteHomes& request,
-                  const feed::Callback<wire::SiteHomesReply>& then) {
+void answer_homes(Runner& runner, const Caller& caller, const wire::SiteHomes& request,
+                  const Callback<wire::SiteHomesReply>& then) {
   // The terms of sites that have written on their own say nothing about each other. Only choose_homes() relates them.
   const bool is_consumer = !caller.consumer.empty();
   if (!request.adds_link && !(is_consumer && own_homes(runner).is_shared())) return then(homes_not_agreed());
@@ -44,8 +44,8 @@ void answer_homes(feed::Runner& runner, const feed::Caller& caller, const wire::
   });
 }
 
-void reconcile(feed::Runner& runner, const Source& source, const Result<SourceHomes>& theirs,
-               const feed::Callback<SourceHomes>& then) {
+void reconcile(Runner& runner, const Source& source, const Result<SourceHomes>& theirs,
+               const Callback<SourceHomes>& then) {
   const ring::Homes& own = own_homes(runner);
   if (!theirs || theirs->homes == own) return then(theirs);
   if (!own.is_shared()) return then(homes_not_agreed());
@@ -61,15 +61,15 @@ void reconcile(feed::Runner& runner, const Source& source, const Result<SourceHo
 
 }  // namespace
 
-void change_homes(feed::Runner& runner, ring::HomesChange change, std::optional<ring::Requester> requester,
-                  feed::Callback<port::PolicyReply> then) {
+void change_homes(Runner& runner, ring::HomesChange change, std::optional<ring::Requester> requester,
+                  Callback<port::PolicyReply> then) {
   port::PolicyRequest request{
       .change = ring::policy_change({.kind = ring::SitesChange::Kind::set_homes, .homes = std::move(change)}),
       .requester = std::move(requester)};
   runner.request(std::move(request), std::move(then));
 }
 
-void call_homes(feed::Runner& runner, const Source& source, wire::SiteHomes request, feed::Callback<SourceHomes> then) {
+void call_homes(Runner& runner, const Source& source, wire::SiteHomes request, Callback<SourceHomes> then) {
   constexpr Duration policy_wait = 10s;
   const Bytes known = ring::encode(own_homes(runner));
   request.known = hash64(known);
@@ -82,13 +82,13 @@ void call_homes(feed::Runner& runner, const Source& source, wire::SiteHomes requ
   });
 }
 
-void exchange_homes(feed::Runner& runner, const Source& source, feed::Callback<SourceHomes> then) {
+void exchange_homes(Runner& runner, const Source& source, Callback<SourceHomes> then) {
   call_homes(runner, source, {},
              [&runner, source, then](const Result<SourceHomes>& theirs) { reconcile(runner, source, theirs, then); });
 }
 
-void serve_homes(feed::Feed& feed) {
-  feed.serve_sites<wire::SiteHomes>(std::bind_front(answer_homes, std::ref(feed.runner())));
+void serve_homes(LocalSite& local) {
+  local.serve_sites<wire::SiteHomes>(std::bind_front(answer_homes, std::ref(local.runner())));
 }
 
 }  // namespace starling::sites::homes

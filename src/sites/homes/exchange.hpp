@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "feed/feed.hpp"
 #include "ring/homes.hpp"
 #include "sites/homes/source.hpp"
+#include "sites/local/local_site.hpp"
 #include "wire/home_messages.hpp"
 
 /// Reads and changes the homes at both ends of a link.
@@ -18,17 +18,17 @@ struct SourceHomes {
   std::uint64_t time_ms{};
 };
 
-inline const ring::Homes& own_homes(const feed::Runner& runner) { return runner.ring().policy().sites.homes; }
+inline const ring::Homes& own_homes(const Runner& runner) { return runner.ring().policy().sites.homes; }
 
 /// Changes this cluster's homes by a majority of its members.
-void change_homes(feed::Runner& runner, ring::HomesChange change, std::optional<ring::Requester> requester,
-                  feed::Callback<port::PolicyReply> then);
+void change_homes(Runner& runner, ring::HomesChange change, std::optional<ring::Requester> requester,
+                  Callback<port::PolicyReply> then);
 /// Sends the request, and fills in its `known`.
-void call_homes(feed::Runner& runner, const Source& source, wire::SiteHomes request, feed::Callback<SourceHomes> then);
+void call_homes(Runner& runner, const Source& source, wire::SiteHomes request, Callback<SourceHomes> then);
 /// Merges each end's homes into the other's until they are equal. Homes thus also spread against a link's direction.
-void exchange_homes(feed::Runner& runner, const Source& source, feed::Callback<SourceHomes> then);
+void exchange_homes(Runner& runner, const Source& source, Callback<SourceHomes> then);
 
 /// Answers wire::SiteHomes.
-void serve_homes(feed::Feed& feed);
+void serve_homes(LocalSite& local);
 
 }  // namespace starling::sites::homes

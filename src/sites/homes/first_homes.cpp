@@ -8,16 +8,16 @@
 #include <utility>
 
 #include "base/printable.hpp"
-#include "feed/ask_members.hpp"
 #include "sites/homes/exchange.hpp"
+#include "sites/runner/ask_members.hpp"
 
 namespace starling::sites::homes {
 
 namespace {
 
-using OnBuckets = feed::Callback<wire::AtomicBucketsReply>;
+using OnBuckets = Callback<wire::AtomicBucketsReply>;
 
-void list_stored_buckets(feed::Runner& runner, const OnBuckets& then) {
+void list_stored_buckets(Runner& runner, const OnBuckets& then) {
   const auto on_measured = [then](Result<storage::MeasureBucketsAnswer> measured) {
     if (!measured) return then(std::unexpected(measured.error()));
     wire::AtomicBucketsReply reply;
@@ -31,8 +31,8 @@ void list_stored_buckets(feed::Runner& runner, const OnBuckets& then) {
   runner.store<storage::MeasureBucketsAnswer>(storage::MeasureBuckets{}, on_measured);
 }
 
-void list_atomic_buckets(feed::Runner& runner, const OnBuckets& then) {
-  feed::ask_members(runner, wire::AtomicBuckets{}, [&runner, then](const auto& replies) {
+void list_atomic_buckets(Runner& runner, const OnBuckets& then) {
+  ask_members(runner, wire::AtomicBuckets{}, [&runner, then](const auto& replies) {
     for (std::uint32_t partition = 0; partition < runner.ring().partitions(); ++partition) {
       const auto replicas = runner.ring().preference_list({static_cast<std::uint16_t>(partition)});
       if (2 * std::ranges::count_if(replicas, [&](NodeId node) { return replies.contains(node); }) <=
@@ -48,7 +48,7 @@ void list_atomic_buckets(feed::Runner& runner, const OnBuckets& then) {
 }
 
 /// Returns the callback that completes the claims with their buckets.
-OnBuckets claiming(ClusterId site, const ring::Homes& homes, const feed::Callback<Claims>& then) {
+OnBuckets claiming(ClusterId site, const ring::Homes& homes, const Callback<Claims>& then) {
   return [=](Result<wire::AtomicBucketsReply> listed) {
     if (!listed) return then(std::unexpected(listed.error()));
     then(Claims{site, homes, {listed->buckets.begin(), listed->buckets.end()}});
@@ -56,7 +56,7 @@ OnBuckets claiming(ClusterId site, const ring::Homes& homes, const feed::Callbac
 }
 
 /// Returns a plan that has only the claims.
-void ask_claims(feed::Runner& runner, const Source& source, const feed::Callback<Plan>& then) {
+void ask_claims(Runner& runner, const Source& source, const Callback<Plan>& then) {
   constexpr Duration members_wait = 10s;
   const auto add_own = [&runner, then](const Result<Claims>& theirs) {
     if (!theirs) return then(std::unexpected(theirs.error()));
@@ -92,7 +92,7 @@ std::unexpected<Error> contested(const std::vector<Bytes>& buckets, std::string_
 /// it gives up, so a second listing is final. No link exists yet that could replace a key.
 class Agreement : public std::enable_shared_from_this<Agreement> {
  public:
-  Agreement(feed::Runner& runner, Source source, Plan plan, feed::Callback<ring::Homes> then)
+  Agreement(Runner& runner, Source source, Plan plan, Callback<ring::Homes> then)
       : runner_(runner), source_(std::move(source)), plan_(std::move(plan)), then_(std::move(then)) {}
 
   void change_source() {
@@ -129,10 +129,10 @@ class Agreement : public std::enable_shared_from_this<Agreement> {
     take_back_homes(runner_, [then = then_, cause] { then(std::unexpected(cause)); });
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   Source source_;
   Plan plan_;
-  feed::Callback<ring::Homes> then_;
+  Callback<ring::Homes> then_;
   ring::Homes agreed_;
 };
 
@@ -185,8 +185,7 @@ Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<Clust
   return homes;
 }
 
-void plan_homes(feed::Runner& runner, const Source& source, std::optional<ClusterId> chosen,
-                feed::Callback<Plan> then) {
+void plan_homes(Runner& runner, const Source& source, std::optional<ClusterId> chosen, Callback<Plan> then) {
   ask_claims(runner, source, [=](const Result<Plan>& claims) {
     if (!claims) return then(claims);
     const auto homes = choose_homes(claims->sink, claims->source, chosen, source.name);
@@ -195,22 +194,21 @@ void plan_homes(feed::Runner& runner, const Source& source, std::optional<Cluste
   });
 }
 
-void agree_homes(feed::Runner& runner, const Source& source, Plan plan, feed::Callback<ring::Homes> then) {
+void agree_homes(Runner& runner, const Source& source, Plan plan, Callback<ring::Homes> then) {
   std::make_shared<Agreement>(runner, source, std::move(plan), std::move(then))->change_source();
 }
 
-void take_back_homes(feed::Runner& runner, std::function<void()> then) {
+void take_back_homes(Runner& runner, std::function<void()> then) {
   // Any unconditional change has that effect.
   change_homes(runner, {}, {}, [then = std::move(then)](const Result<port::PolicyReply>&) { then(); });
 }
 
-void serve_atomic_buckets(feed::Feed& feed) {
-  feed::Runner& runner = feed.runner();
+void serve_atomic_buckets(LocalSite& local) {
+  Runner& runner = local.runner();
   runner.serve<wire::AtomicBuckets>(
       [&runner](NodeId, wire::AtomicBuckets, const OnBuckets& then) { list_stored_buckets(runner, then); });
-  feed.serve_sites<wire::AtomicBuckets>([&runner](const feed::Caller&, wire::AtomicBuckets, const OnBuckets& then) {
-    list_atomic_buckets(runner, then);
-  });
+  local.serve_sites<wire::AtomicBuckets>(
+      [&runner](const Caller&, wire::AtomicBuckets, const OnBuckets& then) { list_atomic_buckets(runner, then); });
 }
 
 }  // namespace starling::sites::homes

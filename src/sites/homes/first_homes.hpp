@@ -4,9 +4,9 @@
 #include <set>
 #include <string_view>
 
-#include "feed/feed.hpp"
 #include "ring/homes.hpp"
 #include "sites/homes/source.hpp"
+#include "sites/local/local_site.hpp"
 
 /// Chooses the homes when a link is added, so that no atomic key is overwritten unless the operator says so.
 namespace starling::sites::homes {
@@ -32,17 +32,17 @@ struct Plan {
 };
 
 /// Asks both sites for their claims, and chooses the homes. It changes nothing, and needs no consumer.
-void plan_homes(feed::Runner& runner, const Source& source, std::optional<ClusterId> chosen, feed::Callback<Plan> then);
+void plan_homes(Runner& runner, const Source& source, std::optional<ClusterId> chosen, Callback<Plan> then);
 /// Has both sites adopt the planned homes; the source must know its consumer. Returns the homes for the change of the
 /// policy that adds the link. If a bucket has gained its first atomic keys meanwhile and would lose them, each site
 /// that was on its own takes its buckets back, and the function fails with `unavailable`.
-void agree_homes(feed::Runner& runner, const Source& source, Plan plan, feed::Callback<ring::Homes> then);
+void agree_homes(Runner& runner, const Source& source, Plan plan, Callback<ring::Homes> then);
 
 /// Makes this cluster the home of all its buckets again, unless it has another site. It is for a link that could not be
 /// added after all. If it fails, the status warns.
-void take_back_homes(feed::Runner& runner, std::function<void()> then);
+void take_back_homes(Runner& runner, std::function<void()> then);
 
 /// Answers wire::AtomicBuckets.
-void serve_atomic_buckets(feed::Feed& feed);
+void serve_atomic_buckets(LocalSite& local);
 
 }  // namespace starling::sites::homes

@@ -16,8 +16,8 @@ constexpr int write_attempts_max = 5;
 
 class PageWriter : public std::enable_shared_from_this<PageWriter> {
  public:
-  PageWriter(feed::Runner& runner, std::shared_ptr<const PageContext> context, PartitionId partition,
-             feed::Callback<PageWritten> then)
+  PageWriter(Runner& runner, std::shared_ptr<const PageContext> context, PartitionId partition,
+             Callback<PageWritten> then)
       : runner_(runner), context_(std::move(context)), partition_(partition), then_(std::move(then)) {}
 
   void start(wire::PartitionChanges page, const Bytes& compared_to) {
@@ -113,10 +113,10 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
     write_more();
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   std::shared_ptr<const PageContext> context_;
   PartitionId partition_;
-  feed::Callback<PageWritten> then_;
+  Callback<PageWritten> then_;
   std::optional<ring::Key> last_;  ///< of the page's range; unset at the end of the partition
   std::map<ring::Key, wire::Change> queued_;
   std::size_t open_{};            ///< listings, and then writes
@@ -127,8 +127,8 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
 
 }  // namespace
 
-void write_page(feed::Runner& runner, std::shared_ptr<const PageContext> context, wire::PartitionChanges page,
-                const Bytes& compared_to, feed::Callback<PageWritten> then) {
+void write_page(Runner& runner, std::shared_ptr<const PageContext> context, wire::PartitionChanges page,
+                const Bytes& compared_to, Callback<PageWritten> then) {
   const auto writer = std::make_shared<PageWriter>(runner, std::move(context), page.partition, std::move(then));
   writer->start(std::move(page), compared_to);
 }

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <memory>
 
-#include "feed/runner.hpp"
 #include "sites/homes/selection.hpp"
+#include "sites/runner/runner.hpp"
 #include "wire/changes.hpp"
 
 namespace starling::sites::homes {
@@ -25,7 +25,7 @@ struct PageWritten {
 /// Gives each key of the page its home's state. For a page of a first pass it also removes the other selected keys
 /// between `compared_to` and the page's end. After a failure, the page must be read again. If there is nothing to
 /// do, it calls back at once.
-void write_page(feed::Runner& runner, std::shared_ptr<const PageContext> context, wire::PartitionChanges page,
-                const Bytes& compared_to, feed::Callback<PageWritten> then);
+void write_page(Runner& runner, std::shared_ptr<const PageContext> context, wire::PartitionChanges page,
+                const Bytes& compared_to, Callback<PageWritten> then);
 
 }  // namespace starling::sites::homes

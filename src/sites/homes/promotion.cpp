@@ -11,9 +11,9 @@
 
 #include "base/planted.hpp"
 #include "base/printable.hpp"
-#include "feed/ask_members.hpp"
 #include "sites/homes/exchange.hpp"
 #include "sites/homes/moves.hpp"
+#include "sites/runner/ask_members.hpp"
 #include "wire/atomic_operation.hpp"
 
 namespace starling::sites::homes {
@@ -28,8 +28,8 @@ constexpr Duration handover_pause = 500ms;
 
 /// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached, and their
 /// highest version.
-void ask_progress(feed::Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then) {
-  feed::ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
+void ask_progress(Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then) {
+  ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
     std::vector<wire::Copied> best(runner.ring().partitions());
     for (const auto& [node, reply] : replies)
       for (const wire::Copied& copied : reply.partitions)
@@ -46,12 +46,11 @@ void ask_progress(feed::Runner& runner, ClusterId source, const std::function<vo
 /// conditional and made at the old home, so of two competing moves, or a move and its cancellation, only one succeeds.
 class Handover : public std::enable_shared_from_this<Handover> {
  public:
-  using Check = std::function<void(feed::Callback<void>)>;
+  using Check = std::function<void(Callback<void>)>;
 
   /// `check_copies` runs once the copies are complete, and before the home stops. `then` gets its error, or the homes
   /// that this site may adopt.
-  Handover(feed::Runner& runner, Source home, std::vector<Bytes> buckets, Check check_copies,
-           feed::Callback<ring::Homes> then)
+  Handover(Runner& runner, Source home, std::vector<Bytes> buckets, Check check_copies, Callback<ring::Homes> then)
       : runner_(runner),
         home_(std::move(home)),
         buckets_(std::move(buckets)),
@@ -144,7 +143,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
     });
   }
 
-  feed::Callback<SourceHomes> then_run(Stage next) {
+  Callback<SourceHomes> then_run(Stage next) {
     return [this, self = shared_from_this(), next](Result<SourceHomes> reply) {
       if (!reply) return start_over(reply.error().message);
       last_ = *std::move(reply);
@@ -152,11 +151,11 @@ class Handover : public std::enable_shared_from_this<Handover> {
     };
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   Source home_;
   std::vector<Bytes> buckets_;
   Check check_copies_;
-  feed::Callback<ring::Homes> then_;  ///< null once it has been called
+  Callback<ring::Homes> then_;  ///< null once it has been called
   SourceHomes last_;
   ring::Homes proposed_;
   std::uint64_t version_max_{};
@@ -173,7 +172,7 @@ std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
 
 class Promotion : public std::enable_shared_from_this<Promotion> {
  public:
-  Promotion(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then)
+  Promotion(Runner& runner, port::PromoteRequest request, Callback<port::PromoteReply> then)
       : runner_(runner), request_(std::move(request)), then_(std::move(then)) {}
 
   void start() {
@@ -184,8 +183,8 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   }
 
  private:
-  void check_copies(const feed::Callback<void>& then) {
-    feed::ask_members(runner_, wire::AtomicBuckets{}, [this, self = shared_from_this(), then](const auto& replies) {
+  void check_copies(const Callback<void>& then) {
+    ask_members(runner_, wire::AtomicBuckets{}, [this, self = shared_from_this(), then](const auto& replies) {
       for (const auto& [node, reply] : replies) {
         with_keys_.insert(reply.buckets.begin(), reply.buckets.end());
         for (const Bytes& bucket : reply.with_items)
@@ -327,9 +326,9 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
                  });
   }
 
-  feed::Runner& runner_;
+  Runner& runner_;
   port::PromoteRequest request_;
-  feed::Callback<port::PromoteReply> then_;
+  Callback<port::PromoteReply> then_;
   Instant deadline_ = runner_.now() + request_.timeout.value_or(promotion_timeout);
   port::PromoteReply reply_;
   std::size_t asked_links_{};
@@ -356,7 +355,7 @@ Result<> check_promotion(const port::PromoteRequest& request, const ring::Sites&
 
 }  // namespace
 
-void promote(feed::Runner& runner, port::PromoteRequest request, feed::Callback<port::PromoteReply> then) {
+void promote(Runner& runner, port::PromoteRequest request, Callback<port::PromoteReply> then) {
   auto allowed = ring::check_administrator(runner.ring().policy(), request.requester);
   if (allowed) allowed = check_promotion(request, runner.ring().policy().sites);
   if (!allowed) return then(std::unexpected(allowed.error()));

@@ -22,10 +22,10 @@ ring::Key position_key(const ring::Ring& ring, ClusterId source, PartitionId par
 }
 
 Bytes encode_position(const CopyPosition& position, std::uint64_t scope) {
-  ByteWriter out(2 + sizeof scope + 4 * varint_bytes_max + position.feed.size() + position.compared_to.size());
+  ByteWriter out(2 + sizeof scope + 4 * varint_bytes_max + position.local.size() + position.compared_to.size());
   out.byte(copy_position_format);
   out.fixed64(scope);
-  out.sized_bytes(position.feed);
+  out.sized_bytes(position.local);
   out.sized_bytes(position.compared_to);
   out.byte(position.missed_replica ? 1 : 0);
   out.varint(position.time_ms);

@@ -12,7 +12,7 @@ namespace starling::sites::homes {
 
 /// How far the copies of one partition have come.
 struct CopyPosition {
-  Bytes feed{};           ///< wire::PartitionPosition::position
+  Bytes local{};          ///< wire::PartitionPosition::position
   Bytes compared_to{};    ///< the key up to which a first pass has removed extra keys
   bool missed_replica{};  ///< that pass has not seen the keys of every replica
   // As in wire::Copied.

@@ -9,9 +9,10 @@
 
 namespace starling::sites::homes {
 
-Service::Service(feed::Feed& feed, std::uint64_t boot_nonce) : runner_(feed.runner()), random_(hash_words(boot_nonce)) {
-  serve_homes(feed);
-  serve_atomic_buckets(feed);
+Service::Service(LocalSite& local, std::uint64_t boot_nonce)
+    : runner_(local.runner()), random_(hash_words(boot_nonce)) {
+  serve_homes(local);
+  serve_atomic_buckets(local);
   runner_.serve<wire::CopyProgress>([this](NodeId, wire::CopyProgress request, const auto& then) {
     wire::CopyProgressReply reply;
     if (Copier* copier = find(request.source); copier != nullptr && runner_.ring().epoch() >= request.epoch)
@@ -45,7 +46,7 @@ void Service::resync(ClusterId source, PartitionId partition) {
   if (Copier* copier = find(source)) copier->resync(partition);
 }
 
-void Service::promote(port::PromoteRequest request, feed::Callback<port::PromoteReply> then) {
+void Service::promote(port::PromoteRequest request, Callback<port::PromoteReply> then) {
   homes::promote(runner_, std::move(request), std::move(then));
 }
 

@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "feed/feed.hpp"
 #include "port/promotion.hpp"
 #include "ring/homes.hpp"
 #include "sites/homes/source.hpp"
+#include "sites/local/local_site.hpp"
 
-/// Atomic keys across sites (docs/internals/atomic.md#homes). The rules of feed::Runner apply to all functions.
+/// Atomic keys across sites (docs/internals/atomic.md#homes). The rules of Runner apply to all functions.
 namespace starling::sites::homes {
 
 class Copier;
@@ -20,7 +20,7 @@ class Copier;
 /// Keeps this site's homes and copies up to date, and answers the requests of wire/home_messages.hpp.
 class Service {
  public:
-  Service(feed::Feed& feed, std::uint64_t boot_nonce);
+  Service(LocalSite& local, std::uint64_t boot_nonce);
 
   /// Takes one assignment for each link. Call it about every second.
   void poll(const std::vector<Assignment>& assignments);
@@ -32,12 +32,12 @@ class Service {
   /// Compares the partition with `source` again and repairs its copies, if this node is its puller.
   void resync(ClusterId source, PartitionId partition);
 
-  void promote(port::PromoteRequest request, feed::Callback<port::PromoteReply> then);
+  void promote(port::PromoteRequest request, Callback<port::PromoteReply> then);
 
  private:
   Copier* find(ClusterId source) const;
 
-  feed::Runner& runner_;
+  Runner& runner_;
   Random random_;
   std::map<ClusterId, std::shared_ptr<Copier>> copiers_;
 };

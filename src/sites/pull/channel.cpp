@@ -20,7 +20,7 @@ void Channel::await_space(Priority priority, std::function<void()> then) {
 }
 
 void Channel::end(const Window::Transfer& transfer, std::optional<std::uint64_t> bytes) {
-  window_.end(transfer, bytes.value_or(0), feed_.runner().now());
+  window_.end(transfer, bytes.value_or(0), local_.runner().now());
   if (!bytes) window_.on_failure();
   wake_waiters();
 }

@@ -23,7 +23,7 @@ causal::Seen confirmed_dots(const causal::Seen& surveyed, const causal::Seen& re
     const causal::DotSet* here = resolved.find(actor);
     if (dots.max() > dots.base() && here != nullptr && *here != dots && here->covers(dots)) covered.join(actor, dots);
   }
-  causal::Seen confirmed = causal::abbreviate(covered, feed::surveyed_gaps_max);
+  causal::Seen confirmed = causal::abbreviate(covered, surveyed_gaps_max);
   confirmed.join(surveyed);
   return confirmed;
 }
@@ -33,7 +33,7 @@ causal::Seen confirmed_dots(const causal::Seen& surveyed, const causal::Seen& re
 Checkpoints::Checkpoints(std::shared_ptr<Channel> channel, std::shared_ptr<const Partitions> partitions,
                          const homes::Service& homes)
     : channel_(std::move(channel)),
-      runner_(channel_->feed().runner()),
+      runner_(channel_->local().runner()),
       partitions_(std::move(partitions)),
       homes_(homes),
       succeeded_at_(runner_.now()) {}
@@ -43,14 +43,14 @@ void Checkpoints::advance() {
     failure_.reset();
     succeeded_at_ = runner_.now();
   } else if (!std::exchange(is_running_, true)) {
-    channel_->feed().survey(ids_of(*partitions_), std::bind_front(&Checkpoints::on_surveyed, shared_from_this()));
+    channel_->local().survey(ids_of(*partitions_), std::bind_front(&Checkpoints::on_surveyed, shared_from_this()));
   }
 }
 
-void Checkpoints::on_surveyed(const std::vector<feed::Surveyed>& surveyed) {
+void Checkpoints::on_surveyed(const std::vector<Surveyed>& surveyed) {
   std::map<PartitionId, causal::Seen> confirmed;
   std::vector<wire::PartitionRows> offers;
-  for (const feed::Surveyed& one : surveyed) {
+  for (const Surveyed& one : surveyed) {
     if (!partitions_->contains(one.partition)) continue;
     Partition& partition = *partitions_->at(one.partition);
     const Position& position = partition.position;
@@ -58,7 +58,7 @@ void Checkpoints::on_surveyed(const std::vector<feed::Surveyed>& surveyed) {
     causal::Seen reported = one.by_majority;
     if (!position.deferred().empty() && !partition.is_resyncing() && position.makes_up_for_deferred(resolved)) {
       resolved.join(position.deferred());
-      reported = causal::abbreviate(resolved, feed::surveyed_gaps_max);
+      reported = causal::abbreviate(resolved, surveyed_gaps_max);
     }
     if (const auto reached = partition.targets.reach(resolved)) deliver(partition, *reached);
     if (homes_.copied(channel_->source(), partition.id).requested >= partition.copying.received)
@@ -67,7 +67,7 @@ void Checkpoints::on_surveyed(const std::vector<feed::Surveyed>& surveyed) {
     confirmed[partition.id] = confirmed_dots(reported, resolved, position.coming());
   }
   publish_deliveries();
-  if (!offers.empty()) channel_->feed().apply(channel_->source(), offers, [](const auto&) {});
+  if (!offers.empty()) channel_->local().apply(channel_->source(), offers, [](const auto&) {});
 
   const std::size_t asked = confirmed.size();
   channel_->call(request_for(std::move(confirmed)),
@@ -138,7 +138,7 @@ void Checkpoints::deliver(Partition& partition, const Checkpoint& checkpoint) {
 }
 
 void Checkpoints::publish_deliveries() {
-  channel_->feed().deliver(channel_->source(), std::exchange(unpublished_, {}));
+  channel_->local().deliver(channel_->source(), std::exchange(unpublished_, {}));
 }
 
 std::vector<wire::Confirmation> Checkpoints::progress() const {

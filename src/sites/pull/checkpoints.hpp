@@ -33,7 +33,7 @@ class Checkpoints : public std::enable_shared_from_this<Checkpoints> {
   bool is_connected(Instant now) const;
 
  private:
-  void on_surveyed(const std::vector<feed::Surveyed>& surveyed);
+  void on_surveyed(const std::vector<Surveyed>& surveyed);
   void on_reply(Instant sent, std::size_t asked, Result<wire::SiteCheckpointReply> reply);
   /// Returns the request that confirms these dots.
   wire::SiteCheckpoint request_for(std::map<PartitionId, causal::Seen> confirmed) const;
@@ -43,7 +43,7 @@ class Checkpoints : public std::enable_shared_from_this<Checkpoints> {
   void chase(Partition& partition, std::vector<wire::PartitionRows>& offers) const;
 
   std::shared_ptr<Channel> channel_;
-  feed::Runner& runner_;
+  Runner& runner_;
   std::shared_ptr<const Partitions> partitions_;
   const homes::Service& homes_;
 

@@ -30,7 +30,7 @@ port::PutRequest record_write(ring::Key key, Bytes value, const Bytes& context) 
 LargeCopy::LargeCopy(std::shared_ptr<Channel> channel, const ring::Key& key, const format::large::Manifest& value,
                      bool referenced)
     : channel_(std::move(channel)),
-      runner_(channel_->feed().runner()),
+      runner_(channel_->local().runner()),
       value_(value),
       lease_(key, value, referenced),
       compresses_(runner_.ring().policy().compresses(key.bucket())),
@@ -56,7 +56,7 @@ format::large::LeaseRequests LargeCopy::lease_requests(const std::function<void(
   return {get, put, [self] { return self->runner_.view().time.earliest; }};
 }
 
-void LargeCopy::run(std::function<void(std::uint64_t)> on_chunk, feed::Callback<void> then) {
+void LargeCopy::run(std::function<void(std::uint64_t)> on_chunk, Callback<void> then) {
   on_chunk_ = std::move(on_chunk);
   then_ = std::move(then);
   lease_.take(lease_requests([this](const Error& error) { finish(std::unexpected(error)); }),

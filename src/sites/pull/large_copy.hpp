@@ -20,7 +20,7 @@ class LargeCopy : public std::enable_shared_from_this<LargeCopy> {
             bool referenced);
 
   /// Succeeds once the manifest may be written. `on_chunk` gets the size of each chunk that is done.
-  void run(std::function<void(std::uint64_t)> on_chunk, feed::Callback<void> then);
+  void run(std::function<void(std::uint64_t)> on_chunk, Callback<void> then);
   /// Acts as Lease::finalize(). If that fails, the sweep only takes longer.
   void finalize(causal::Dot manifest);
 
@@ -45,7 +45,7 @@ class LargeCopy : public std::enable_shared_from_this<LargeCopy> {
   ring::Key key_of(const Chunk& chunk) const;
 
   std::shared_ptr<Channel> channel_;
-  feed::Runner& runner_;
+  Runner& runner_;
   format::large::Manifest value_;
   format::large::Lease lease_;
   bool compresses_;
@@ -53,7 +53,7 @@ class LargeCopy : public std::enable_shared_from_this<LargeCopy> {
   std::uint64_t begun_{};
   std::uint64_t done_{};
   std::function<void(std::uint64_t)> on_chunk_;
-  feed::Callback<void> then_;  ///< null once the copy has ended
+  Callback<void> then_;  ///< null once the copy has ended
 };
 
 }  // namespace starling::sites

@@ -83,8 +83,8 @@ void LargeRows::start_waiting() {
     const auto row = next++;
     if (!may_start(*row)) continue;
     active_.splice(active_.end(), waiting_, row);
-    feed_.runner().request<port::BackupReply>(port::BackupGetRequest{row->key, {QuorumLevel::Kind::quorum, 0}},
-                                              std::bind_front(&LargeRows::on_own_state, this, row));
+    local_.runner().request<port::BackupReply>(port::BackupGetRequest{row->key, {QuorumLevel::Kind::quorum, 0}},
+                                               std::bind_front(&LargeRows::on_own_state, this, row));
   }
 }
 
@@ -127,7 +127,7 @@ void LargeRows::store(Active row) {
   for (const causal::Object& state : row->states)
     if (replaces_any(row->joined, state)) page.rows.push_back({row->key.bytes, causal::encode(state)});
 
-  feed_.apply(row->channel->source(), {page}, [this, row](const std::vector<feed::FailedPartition>& failed) {
+  local_.apply(row->channel->source(), {page}, [this, row](const std::vector<FailedPartition>& failed) {
     if (!failed.empty()) return finish(row, std::unexpected(failed.front().error));
     // Another link or puller may still bring the manifest, but under the same dot it cannot revive the value.
     for (const Value& value : row->values)

@@ -19,7 +19,7 @@ std::uint64_t unseen_large_bytes(const causal::Object& object, const causal::See
 /// All links of a node share it, so that two do not copy one value at the same time.
 class LargeRows {
  public:
-  explicit LargeRows(feed::Feed& feed) : feed_(feed) {}
+  explicit LargeRows(LocalSite& local) : local_(local) {}
 
   /// Takes a filled row. It is one of the partition's jobs until it is stored, or is counted among its stuck rows.
   void add(std::shared_ptr<Channel> channel, std::shared_ptr<Partition> partition, ring::Key key, causal::Object state);
@@ -54,7 +54,7 @@ class LargeRows {
   void store(Active row);
   void finish(Active row, const Result<>& result);
 
-  feed::Feed& feed_;
+  LocalSite& local_;
   std::list<Row> waiting_;
   std::list<Row> active_;
   std::uint64_t memory_bytes_{};

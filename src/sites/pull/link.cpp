@@ -46,10 +46,10 @@ void add_progress(wire::LinkReport& report, const wire::Confirmation& progress, 
   report.lag_bytes += progress.bytes_left;
 }
 
-Link::Link(feed::Feed& feed, ClusterId source, LargeRows& large_rows, const homes::Service& homes)
-    : runner_(feed.runner()),
+Link::Link(LocalSite& local, ClusterId source, LargeRows& large_rows, const homes::Service& homes)
+    : runner_(local.runner()),
       homes_(homes),
-      channel_(std::make_shared<Channel>(feed, source)),
+      channel_(std::make_shared<Channel>(local, source)),
       reader_(std::make_shared<Reader>(channel_, partitions_, large_rows)),
       checkpoints_(std::make_shared<Checkpoints>(channel_, partitions_, homes)),
       next_hello_(runner_.now()) {}
@@ -131,7 +131,7 @@ wire::LinkReport Link::report(const ring::Link& link, const port::View& view) co
     const Partition& partition = *partitions_->at(one.partition);
     // The lag of a link that is down must not start again with each new puller.
     if (partition.delivered.time_ms == 0)
-      one.delivered_ms = channel_->feed().progress().delivered_ms(link.cluster, one.partition);
+      one.delivered_ms = channel_->local().progress().delivered_ms(link.cluster, one.partition);
     add_progress(report, one, now_ms, view.now - partition.progress_known_at);
     report.resyncing += partition.is_resyncing() ? 1 : 0;
   }

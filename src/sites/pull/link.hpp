@@ -22,7 +22,7 @@ void add_progress(wire::LinkReport& report, const wire::Confirmation& progress, 
 /// One node's share of a link: it pulls some partitions from one source (docs/internals/sites.md).
 class Link : public std::enable_shared_from_this<Link> {
  public:
-  Link(feed::Feed& feed, ClusterId source, LargeRows& large_rows, const homes::Service& homes);
+  Link(LocalSite& local, ClusterId source, LargeRows& large_rows, const homes::Service& homes);
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
   ~Link() { channel_->drop_waiters(); }
@@ -47,7 +47,7 @@ class Link : public std::enable_shared_from_this<Link> {
   void on_hello(Result<wire::SiteHelloReply> reply);
   void log_problem();
 
-  feed::Runner& runner_;
+  Runner& runner_;
   const homes::Service& homes_;
   std::shared_ptr<Channel> channel_;
   std::shared_ptr<Partitions> partitions_ = std::make_shared<Partitions>();

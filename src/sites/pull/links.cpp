@@ -20,8 +20,8 @@ std::uint64_t rows_newer_than(const causal::Seen& known, const storage::Partitio
 
 }  // namespace
 
-Links::Links(feed::Feed& feed, homes::Service& homes)
-    : feed_(feed), runner_(feed.runner()), homes_(homes), large_rows_(feed) {
+Links::Links(LocalSite& local, homes::Service& homes)
+    : local_(local), runner_(local.runner()), homes_(homes), large_rows_(local) {
   runner_.serve<wire::LinkProgress>(
       [this](NodeId, const wire::LinkProgress& request, const auto& then) { then(progress(request)); });
   runner_.serve<wire::LinkResync>(
@@ -34,7 +34,7 @@ void Links::poll() {
   if (is_stopped_ || (sites.empty() && links_.empty())) return polled_at_.reset();
   note_absence();
   pulled_ = runner_.ring().partitions_of(runner_.self());
-  std::erase_if(pulled_, [this](PartitionId id) { return !feed_.is_puller(id); });
+  std::erase_if(pulled_, [this](PartitionId id) { return !local_.is_puller(id); });
 
   for (const ring::Consumer& consumer : sites.consumers) {
     if (std::ranges::all_of(pulled_, [&](PartitionId id) { return progress_of(consumer, id).delivered_ms != 0; }))
@@ -64,7 +64,7 @@ void Links::follow_policy() {
     if (is_stopped_) break;
     links_.insert(former.extract(named.cluster));
     std::shared_ptr<Link>& link = links_[named.cluster];
-    if (!link) link = std::make_shared<Link>(feed_, named.cluster, large_rows_, homes_);
+    if (!link) link = std::make_shared<Link>(local_, named.cluster, large_rows_, homes_);
     link->keep_only(pulled_);
     assignments.push_back({homes::source_of(named), pulled_, !named.paused});
   }
@@ -101,7 +101,7 @@ wire::LinkResyncReply Links::resync(const wire::LinkResync& request) {
 }
 
 bool Links::is_overdue(const ring::Consumer& consumer, PartitionId partition) const {
-  const wire::Confirmation* known = feed_.progress().confirmation(consumer.name, partition);
+  const wire::Confirmation* known = local_.progress().confirmation(consumer.name, partition);
   return known != nullptr && known->delivered_ms + confirmation_overdue_ms < runner_.view().time.earliest.unix_ms;
 }
 
@@ -131,14 +131,14 @@ void Links::estimate_backlogs(const storage::MeasureAnswer& size, const Result<s
     for (const storage::PartitionSurvey& replica : survey->partitions) {
       if (!is_overdue(consumer, replica.partition)) continue;
       const causal::Seen confirmed =
-          causal::resolve(feed_.progress().confirmation(consumer.name, replica.partition)->seen, replica.seen);
+          causal::resolve(local_.progress().confirmation(consumer.name, replica.partition)->seen, replica.seen);
       backlogs_[{consumer.name, replica.partition}] = row_bytes * rows_newer_than(confirmed, replica);
     }
   }
 }
 
 wire::Confirmation Links::progress_of(const ring::Consumer& consumer, PartitionId partition) const {
-  const wire::Confirmation* known = feed_.progress().confirmation(consumer.name, partition);
+  const wire::Confirmation* known = local_.progress().confirmation(consumer.name, partition);
   if (known == nullptr) return {partition};
   const auto backlog = backlogs_.find({consumer.name, partition});
   return {.partition = partition,

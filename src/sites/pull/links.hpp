@@ -13,7 +13,7 @@ namespace starling::sites {
 class Links {
  public:
   /// Also makes this node answer wire::LinkProgress and LinkResync.
-  Links(feed::Feed& feed, homes::Service& homes);
+  Links(LocalSite& local, homes::Service& homes);
 
   /// These three act as in Sites.
   void poll();
@@ -35,8 +35,8 @@ class Links {
   wire::LinkProgressReply progress(const wire::LinkProgress& request) const;
   wire::LinkResyncReply resync(const wire::LinkResync& request);
 
-  feed::Feed& feed_;
-  feed::Runner& runner_;
+  LocalSite& local_;
+  Runner& runner_;
   homes::Service& homes_;
   LargeRows large_rows_;
   std::map<ClusterId, std::shared_ptr<Link>> links_;

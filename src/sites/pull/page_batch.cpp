@@ -51,9 +51,9 @@ Result<> check_fork_mark(const causal::Seen& seen, std::string_view site) {
 Result<> PageBatch::add(const std::shared_ptr<Partition>& partition, wire::PartitionPage page) {
   if (page.error) return std::unexpected(*std::move(page.error));
   if (auto checked = check_fork_mark(page.seen, "the other site"); !checked) return checked;
-  const feed::Runner& runner = channel_->feed().runner();
+  const Runner& runner = channel_->local().runner();
   runner.out().count(port::NoticeKind::link_rows, page.rows.size());
-  if (!partition->position.is_in_pass()) partition->pass_bytes = feed::bytes_of(page.rows) + page.bytes_left;
+  if (!partition->position.is_in_pass()) partition->pass_bytes = bytes_of(page.rows) + page.bytes_left;
   auto sorted = sort_out_rows(page, partition->position.own(), runner.ring());
   if (!sorted) return std::unexpected(sorted.error());
   auto advanced = partition->position.on_page(page, sorted->dots);
@@ -91,11 +91,11 @@ wire::PartitionRows& PageBatch::add_pieces(wire::PartitionPage& page) {
 }
 
 void PageBatch::store(std::function<void(bool)> then) && {
-  auto on_applied = [&runner = channel_->feed().runner(), jobs = std::move(jobs_),
-                     then = std::move(then)](const std::vector<feed::FailedPartition>& failed) {
+  auto on_applied = [&runner = channel_->local().runner(), jobs = std::move(jobs_),
+                     then = std::move(then)](const std::vector<FailedPartition>& failed) {
     for (const auto& [partition, number] : jobs) {
       partition->jobs.end(number);
-      const auto failure = std::ranges::find(failed, partition->id, &feed::FailedPartition::partition);
+      const auto failure = std::ranges::find(failed, partition->id, &FailedPartition::partition);
       if (failure == failed.end())
         partition->on_progress();
       else if (failure->error.code == ErrorCode::too_many_siblings)
@@ -106,7 +106,7 @@ void PageBatch::store(std::function<void(bool)> then) && {
     }
     then(failed.empty());
   };
-  channel_->feed().apply(channel_->source(), pieces_, std::move(on_applied));
+  channel_->local().apply(channel_->source(), pieces_, std::move(on_applied));
 }
 
 }  // namespace starling::sites

@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "feed/site_read.hpp"
 #include "sites/pull/page_batch.hpp"
+#include "sites/source/site_read.hpp"
 
 namespace starling::sites {
 namespace {
@@ -28,7 +28,7 @@ bool is_behind(const Partition& partition) { return partition.behind_since || pa
 
 Reader::Reader(std::shared_ptr<Channel> channel, std::shared_ptr<const Partitions> partitions, LargeRows& large_rows)
     : channel_(std::move(channel)),
-      runner_(channel_->feed().runner()),
+      runner_(channel_->local().runner()),
       partitions_(std::move(partitions)),
       large_rows_(large_rows) {}
 
@@ -124,10 +124,10 @@ void Reader::take_pages(Call call, wire::SiteReadReply reply) {
   PageBatch batch(channel_, large_rows_);
   std::uint64_t bytes = 0;
   for (wire::PartitionPage& page : reply.pages) {
-    bytes += feed::bytes_of(page.rows);
+    bytes += bytes_of(page.rows);
     const auto asked = call.asked.extract(page.partition);
     if (!asked) continue;
-    feed::restore_known_actors(page, asked.mapped().since);
+    restore_known_actors(page, asked.mapped().since);
     const auto& partition = asked.mapped().partition;
     if (const auto added = batch.add(partition, std::move(page)); !added) partition->restart(added.error(), now);
     partition->set_behind(partition->position.is_in_pass(), now);

@@ -46,7 +46,7 @@ class Reader : public std::enable_shared_from_this<Reader> {
   void take_pages(Call call, wire::SiteReadReply reply);
 
   std::shared_ptr<Channel> channel_;
-  feed::Runner& runner_;
+  Runner& runner_;
   std::shared_ptr<const Partitions> partitions_;
   LargeRows& large_rows_;
   std::vector<ClusterId> direct_sites_;

@@ -18,7 +18,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
  public:
   ResyncEnd(std::shared_ptr<Channel> channel, std::shared_ptr<Partition> partition, FinishedPass pass)
       : channel_(std::move(channel)),
-        runner_(channel_->feed().runner()),
+        runner_(channel_->local().runner()),
         partition_(std::move(partition)),
         job_(partition_->jobs.begin()),
         offer_(std::move(pass.offer)),
@@ -51,7 +51,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
 
   void compare(const Result<>& admitted) {
     const PartitionId id = partition_->id;
-    if (partition_->is_released || !channel_->is_open() || !channel_->feed().is_puller(id)) return give_up();
+    if (partition_->is_released || !channel_->is_open() || !channel_->local().is_puller(id)) return give_up();
     if (!admitted) return retry(admitted.error());
     const storage::RemainingKeys keys{id, runner_.ring().first_token(id), runner_.ring().last_token(id), compared_to_};
     const std::uint64_t hlc = runner_.view().time.earliest.unix_ms << 16;
@@ -69,10 +69,10 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
     if (compared_to_.bytes.empty()) page.offer = offer_;
     if (page.rows.empty() && !page.offer) return on_applied({});
     // The tombstones come from no other site, so all links must carry them.
-    channel_->feed().apply(ClusterId(), {page}, bind(&ResyncEnd::on_applied));
+    channel_->local().apply(ClusterId(), {page}, bind(&ResyncEnd::on_applied));
   }
 
-  void on_applied(const std::vector<feed::FailedPartition>& failed) {
+  void on_applied(const std::vector<FailedPartition>& failed) {
     // A replica also refuses the offer if it has received a value behind the comparison.
     if (!failed.empty()) return retry(failed.front().error);
     if (!compared_to_.bytes.empty()) return runner_.admit(comparison_work, bind(&ResyncEnd::compare));
@@ -97,7 +97,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
   }
 
   std::shared_ptr<Channel> channel_;
-  feed::Runner& runner_;
+  Runner& runner_;
   std::shared_ptr<Partition> partition_;
   std::uint64_t job_;
   causal::Offer offer_;

@@ -5,9 +5,9 @@
 #include "base/random.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/alias.hpp"
-#include "feed/request_delta.hpp"
 #include "sites/pull/partition.hpp"
 #include "sites/pull/window.hpp"
+#include "sites/runner/request_delta.hpp"
 
 namespace starling::sites {
 namespace {
@@ -205,8 +205,8 @@ TEST_CASE("a request travels as a delta only to the node that has its base") {
   Random random(1);
   Bytes request = "\x93";
   while (request.size() < 8000) request += static_cast<char>(random.nonzero());
-  feed::DeltaSender sender;
-  feed::DeltaReceiver receiver;
+  DeltaSender sender;
+  DeltaReceiver receiver;
   CHECK(receiver.expand(sender.shorten({}, request)).value() == request);
   sender.on_answered({}, request);
 
@@ -214,9 +214,9 @@ TEST_CASE("a request travels as a delta only to the node that has its base") {
   const Bytes delta = sender.shorten({}, request);
   CHECK(delta.size() < 100);
   CHECK(sender.shorten({}, request) == request);
-  CHECK(feed::DeltaReceiver().expand(delta).error().code == feed::unknown_base);
+  CHECK(DeltaReceiver().expand(delta).error().code == unknown_base);
   for (std::size_t size = 1; size < delta.size(); ++size)
-    CHECK_FALSE(feed::DeltaReceiver(receiver).expand(delta.substr(0, size)));
+    CHECK_FALSE(DeltaReceiver(receiver).expand(delta.substr(0, size)));
   CHECK(receiver.expand(delta).value() == request);
 }
 

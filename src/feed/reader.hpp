@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <vector>
+
+#include "feed/partition_pass.hpp"
+
+namespace starling::feed {
+
+/// What to do with a partition whose position is at the start.
+enum class Start : std::uint8_t {
+  deliver,
+  skip,  ///< delivers only later writes
+  /// Leaves its keys to the next reply. Suppose that a reader applies a reply, and crashes before it has saved the
+  /// position. It must hear of the deletes of those keys, so its old position must already follow their partitions.
+  open,
+};
+
+struct ReadOptions {
+  wire::ChangeFilter filter{};
+  Start start{};
+  bool names_only{};
+  std::uint32_t changes_max = 1000;
+  std::uint32_t bytes_max = 4 * 1024 * 1024;  ///< the last partition that is read may exceed it
+};
+
+/// The result of one read of the feed.
+struct Batch {
+  std::vector<PartitionPass> partitions;
+  std::uint64_t time_ms{};                   ///< had passed when the read began
+  Epoch epoch{};                             ///< of the ring then
+  std::map<NodeId, std::uint64_t> stamps{};  ///< for Feed::await_write()
+  std::uint64_t version_max{};               ///< as in wire::SiteChangesReply
+};
+
+/// Reads changes until each partition has ended a pass, the reply is full, or about a second has gone by. Earlier
+/// partitions have priority. It does not wait for writes.
+void read_changes(sites::Runner& runner, std::vector<PartitionPass> partitions, const ReadOptions& options,
+                  std::function<void(Batch)> then);
+
+}  // namespace starling::feed

@@ -1,0 +1,105 @@
+#include "sites/local/local_site.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "sites/source/site_read.hpp"
+
+namespace starling::sites {
+namespace {
+
+/// Fails unless each entry names another partition of the ring.
+template <class Entry>
+Result<> check_partition_list(const std::vector<Entry>& entries, const ring::Ring& ring) {
+  std::set<PartitionId> named;
+  for (const Entry& entry : entries)
+    if (entry.partition.value >= ring.partitions() || !named.insert(entry.partition).second)
+      return fail(ErrorCode::invalid, fmt::format("partition {} is named twice, or is not among the cluster's {}",
+                                                  entry.partition.value, ring.partitions()));
+  return {};
+}
+
+/// Sends each owner a `Request` with the entries of its partitions. The next report makes up for one that is lost.
+template <class Request, class Entry>
+void report_to_owners(Runner& runner, const auto& subject, const std::vector<Entry>& entries) {
+  std::map<NodeId, std::vector<Entry>> shares;
+  for (const Entry& entry : entries)
+    for (const NodeId owner : runner.ring().owners(entry.partition)) shares[owner].push_back(entry);
+  for (auto& [owner, share] : shares)
+    runner.ask(owner, Request{subject, std::move(share)}, [](const Result<wire::Acknowledged>&) {});
+}
+
+}  // namespace
+
+LocalSite::LocalSite(wire::ReplicaBoot boot, const std::set<PartitionId>& recovering, const health::Reaches& reaches)
+    : recovering_(recovering),
+      reaches_(reaches),
+      runner_(boot.node, boot.nonce),
+      replica_(runner_, recovering, writes_, progress_) {
+  serve_sites<wire::SiteRead>(std::bind_front(&LocalSite::on_read, this));
+  serve_sites<wire::SiteCheckpoint>(std::bind_front(&LocalSite::on_checkpoint, this));
+}
+
+bool LocalSite::is_puller(PartitionId partition) const {
+  if (recovering_.contains(partition)) return false;
+  const port::View& view = runner_.view();
+  std::optional<NodeId> first_limited;
+  for (const NodeId node : view.ring.preference_list(partition)) {
+    const wire::Reach* report = reaches_.report_of(node, view.now);
+    const bool is_recovering = report != nullptr && std::ranges::binary_search(report->recovering, partition);
+    if (!view.peers.reachable(node) || view.ring.is_fenced(node) || is_recovering) continue;
+    const bool is_limited = view.has_slow_disk(node) || (report != nullptr && !report->limitation.empty());
+    if (!is_limited) return node == runner_.self();
+    if (!first_limited) first_limited = node;
+  }
+  return first_limited == runner_.self();
+}
+
+void LocalSite::survey(const std::vector<PartitionId>& partitions, std::function<void(std::vector<Surveyed>)> then) {
+  std::vector<wire::ReplicaSurvey::Partition> asked;
+  for (const PartitionId partition : partitions) asked.push_back({partition, runner_.ring().version(partition)});
+  survey_replicas(runner_, asked, std::move(then));
+}
+
+void LocalSite::confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations) {
+  report_to_owners<wire::ConsumerConfirmed>(runner_, consumer, confirmations);
+}
+
+void LocalSite::deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms) {
+  std::vector<wire::LinkDelivered::Partition> entries;
+  for (const auto& [partition, time_ms] : times_ms) entries.push_back({partition, time_ms});
+  report_to_owners<wire::LinkDelivered>(runner_, source, entries);
+}
+
+void LocalSite::on_read(const Caller& caller, wire::SiteRead request, Callback<wire::SiteReadReply> then) {
+  if (auto checked = check_partition_list(request.partitions, runner_.ring()); !checked)
+    return then(std::unexpected(checked.error()));
+  read_for_site(runner_, writes_, caller.site, std::move(request), std::move(then));
+}
+
+void LocalSite::on_checkpoint(const Caller& caller, wire::SiteCheckpoint request,
+                              Callback<wire::SiteCheckpointReply> then) {
+  const ring::Ring& ring = runner_.ring();
+  if (auto checked = check_partition_list(request.confirmations, ring); !checked)
+    return then(std::unexpected(checked.error()));
+  std::optional<wire::Moment> previous;
+  for (wire::Confirmation& confirmed : request.confirmations) {
+    if (!confirmed.delivered_at) confirmed.delivered_at = previous;
+    previous = confirmed.delivered_at;
+  }
+  confirm(caller.consumer, request.confirmations);
+
+  std::vector<wire::ReplicaSurvey::Partition> asked;
+  for (wire::Confirmation& confirmed : request.confirmations)
+    asked.push_back({confirmed.partition, ring.version(confirmed.partition), std::move(confirmed.seen)});
+  // A write that was done by this time is at a majority already, so the survey meets it.
+  wire::SiteCheckpointReply reply{runner_.view().time.earliest.unix_ms, runner_.moment(runner_.now())};
+  survey_replicas(runner_, asked, [reply, then = std::move(then)](std::vector<Surveyed> surveyed) mutable {
+    for (Surveyed& one : surveyed) reply.partitions.push_back({one.partition, std::move(one.by_any)});
+    then(std::move(reply));
+  });
+}
+
+}  // namespace starling::sites

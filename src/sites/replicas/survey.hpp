@@ -1,0 +1,33 @@
+#pragma once
+
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "sites/runner/runner.hpp"
+
+namespace starling::sites {
+
+/// The `seen` of a partition's complete replicas, abbreviated.
+struct Surveyed {
+  PartitionId partition;
+  causal::Seen by_any;       ///< has every write that a majority had acknowledged before the survey
+  causal::Seen by_majority;  ///< the dots that a majority of the replicas has
+};
+
+/// The most gaps that an actor has in a surveyed set.
+inline constexpr std::size_t surveyed_gaps_max = 128;
+
+inline std::size_t majority_of(std::span<const NodeId> replicas) { return replicas.size() / 2 + 1; }
+
+/// Returns the dots that at least `count` of the sets have.
+causal::Seen common_dots(std::span<const causal::Seen> sets, std::size_t count);
+
+/// Returns what a replica with `seen` reports for wire::ReplicaSurvey::Partition::known.
+causal::Seen reported_dots(const causal::Seen& seen, const std::optional<causal::Seen>& known);
+
+/// Asks all replicas of the partitions. A partition is left out if no majority of them has answered.
+void survey_replicas(Runner& runner, const std::vector<wire::ReplicaSurvey::Partition>& partitions,
+                     std::function<void(std::vector<Surveyed>)> then);
+
+}  // namespace starling::sites

@@ -1,0 +1,91 @@
+#include "sites/source/site_server.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace starling::sites {
+namespace {
+
+constexpr std::size_t site_requests_max = 4096;
+
+/// Returns whether a site needs the request to become a consumer.
+bool is_introduction(const wire::SiteMessage& request) {
+  return std::holds_alternative<wire::SiteHello>(request) || std::holds_alternative<wire::SiteHomes>(request) ||
+         std::holds_alternative<wire::AtomicBuckets>(request) || std::holds_alternative<wire::SiteDigests>(request);
+}
+
+Result<> check_clusters(const ring::Ring& ring, const wire::SiteHeader& header) {
+  if (!header.sink) return fail(ErrorCode::malformed, "the request does not name the cluster that sends it");
+  if (header.source && header.source != ring.cluster())
+    return fail(ErrorCode::wrong_cluster,
+                fmt::format("cluster {} answers at the address, but the link is to cluster {}: correct the address "
+                            "with 'kvcli link set', or remove the link and add it again",
+                            to_string(ring.cluster()), to_string(header.source)));
+  if (header.sink == ring.cluster())
+    return fail(ErrorCode::wrong_cluster,
+                "the address belongs to the same cluster: give an address of the other site. A copy of this cluster's "
+                "directories must first become a cluster of its own with the setting cluster.fork");
+  if (!ring.policy().allows(ring::Feature::links))
+    return fail(ErrorCode::unsupported,
+                "the other site has not finished its upgrade: run 'kvcli cluster upgrade finish' there");
+  return {};
+}
+
+}  // namespace
+
+Result<Caller> identify_caller(const ring::Ring& ring, const wire::DecodedSiteMessage& request,
+                               const std::optional<ring::Requester>& requester) {
+  if (auto checked = check_clusters(ring, request.header); !checked) return std::unexpected(checked.error());
+  const ring::Consumer* consumer = ring.policy().sites.find_consumer(request.header.sink);
+  const bool is_entitled =
+      consumer != nullptr && (consumer->user.empty() || !requester || requester->name == consumer->user ||
+                              ring::check_administrator(ring.policy(), requester));
+  Caller caller{request.header.sink, is_entitled ? consumer->name : std::string(), requester};
+  if (is_introduction(request.message)) return caller;
+
+  if (consumer == nullptr)
+    return fail(ErrorCode::denied,
+                "the other site does not know this one as a consumer: it has removed the link, or was rolled back to "
+                "before it. Run 'kvcli link add' again, or 'kvcli link remove'");
+  if (!is_entitled)
+    return fail(ErrorCode::denied,
+                "the link was added with another user of the other site: give that user's login to 'kvcli link set'");
+  if (consumer->paused)
+    return fail(ErrorCode::denied,
+                fmt::format("the other site has paused the link: run 'kvcli link resume {}' there", consumer->name));
+  return caller;
+}
+
+void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& request) {
+  unanswered_.insert(client);
+  if (unanswered_.size() > site_requests_max)
+    return answer(client, fail(ErrorCode::overloaded, "the node serves too many requests of links: try again"));
+  const auto payload = deltas_.expand(request.payload);
+  if (!payload) return answer(client, std::unexpected(payload.error()));
+  auto decoded = wire::decode_site_message(*payload);
+  if (!decoded) return answer(client, std::unexpected(decoded.error()));
+  const auto caller = identify_caller(runner_.ring(), *decoded, request.requester);
+  if (!caller) return answer(client, std::unexpected(caller.error()));
+  // A poll that was waiting when its link was paused or removed must not carry later writes.
+  const auto on_handled = [this, client, site = caller->site,
+                           is_open_to_all = is_introduction(decoded->message)](const Result<wire::SiteMessage>& reply) {
+    const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(site);
+    if (is_open_to_all || (consumer != nullptr && !consumer->paused)) return answer(client, reply);
+    answer(client, fail(ErrorCode::unavailable, "the other site has just paused or removed the link"));
+  };
+  handlers_.handle(*caller, std::move(decoded->message), on_handled);
+}
+
+void SiteServer::on_stop() {
+  while (!unanswered_.empty())
+    answer(*unanswered_.begin(), fail(ErrorCode::not_ready, "the node is stopping; ask another node"));
+}
+
+void SiteServer::answer(port::ClientToken client, const Result<wire::SiteMessage>& reply) {
+  if (unanswered_.erase(client) == 0) return;
+  if (!reply) return runner_.out().answer(client, port::Failure{reply.error()});
+  runner_.out().answer(client, port::SiteReply{wire::encode_site_message({}, *reply)});
+}
+
+}  // namespace starling::sites

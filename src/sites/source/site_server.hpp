@@ -1,0 +1,45 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+
+#include "sites/runner/runner.hpp"
+
+namespace starling::sites {
+
+/// The sender of another site's request.
+struct Caller {
+  ClusterId site;
+  std::string consumer;  ///< its name in the policy; empty if it has none, or if that belongs to another user
+  std::optional<ring::Requester> requester;
+};
+
+/// Decides whether this cluster serves a request of another site.
+///
+/// Fails with `wrong_cluster` if the request is for another cluster or from this one, and with `unsupported` before the
+/// upgrade is finished. Except for the requests of `link add`, it fails with `denied` unless the site is a consumer of
+/// this user and is not paused. The messages are for the operator of the calling site.
+Result<Caller> identify_caller(const ring::Ring& ring, const wire::DecodedSiteMessage& request,
+                               const std::optional<ring::Requester>& requester);
+
+/// Decodes the requests of other sites, has their handlers run, and encodes the replies.
+class SiteServer {
+ public:
+  explicit SiteServer(Runner& runner) : runner_(runner) {}
+
+  Handlers<const Caller&>& handlers() { return handlers_; }
+  void on_client(port::ClientToken client, const port::SiteRequest& request);
+  /// Refuses the requests that are under way, so that their senders ask another node.
+  void on_stop();
+
+ private:
+  void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply);
+
+  Runner& runner_;
+  DeltaReceiver deltas_;
+  Handlers<const Caller&> handlers_;
+  std::set<port::ClientToken> unanswered_;
+};
+
+}  // namespace starling::sites
