@@ -16,7 +16,7 @@ namespace starling::storage {
 inline constexpr std::string_view reserved_prefix = "storage.";
 /// Present after a clean stop; holds the Merkle trees.
 inline constexpr const char* clean_stop_record = "storage.clean_stop";
-/// Holds WriteMemory::reaped_ms, and since release 0.6.0 one more byte, which says that ReapedRecords is complete.
+/// Holds WriteMemory::reaped_ms, and since release 0.6.0 one more byte, which says that the bounds are complete.
 inline constexpr const char* reaped_record = "storage.reaped";
 inline Bytes encode_reaped_record(std::uint64_t reaped_ms) { return encode_varint(reaped_ms) + '\1'; }
 

@@ -13,6 +13,7 @@
 #include "storage/access.hpp"
 #include "storage/boot_record.hpp"
 #include "storage/kept_state.hpp"
+#include "storage/reaped_records.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
 
@@ -203,7 +204,7 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     if (!slots_[partition.value].offers.empty()) adopt_met_offers(partition);
   if (auto saved = verification_.save(*engine_); !saved) return saved;
   if (auto saved = replaced_.spilled().save(*engine_); !saved) return saved;
-  if (auto saved = changes_.save(*engine_); !saved) return saved;
+  if (auto saved = save_reaped(*engine_, changes_); !saved) return saved;
   return save_touched_states();
 }
 
@@ -260,7 +261,7 @@ Result<> Shard::load_states() {
   std::vector<ChangeTracker::Partition> partitions;
   for (PartitionId partition; partition.value < slots_.size(); ++partition.value)
     partitions.push_back(tracked(partition));
-  if (auto loaded = changes_.load(*engine_, partitions); !loaded) return loaded;
+  if (auto loaded = load_reaped(*engine_, partitions, changes_); !loaded) return loaded;
   if (auto loaded = replaced_.spilled().load(*engine_); !loaded) return loaded;
   return verification_.load(*engine_);
 }

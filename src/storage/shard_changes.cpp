@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "causal/abbreviation.hpp"
-#include "storage/changes/change_search.hpp"
+#include "storage/change_search.hpp"
 #include "storage/shard.hpp"
 
 namespace starling::storage {

@@ -14,7 +14,7 @@
 #include "causal/site_actor.hpp"
 #include "causal/visibility.hpp"
 #include "ring/ring.hpp"
-#include "storage/changes/change_search.hpp"
+#include "storage/change_search.hpp"
 #include "storage/shard.hpp"
 
 namespace starling::storage {

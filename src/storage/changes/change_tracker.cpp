@@ -47,18 +47,26 @@ ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, con
 
 }  // namespace
 
-Result<> ChangeTracker::load(Engine& engine, std::span<const Partition> partitions) {
+void ChangeTracker::on_loaded(const Saved& saved, std::span<const Partition> partitions) {
   ensure(!has_readers(), "no cache outlasts the state that it describes");
-  memory_.clear();
-  const auto gaps = reaped_.load(engine);
-  if (!gaps) return std::unexpected(gaps.error());
+  states_.clear();
+  unsaved_.clear();
+  saved_reaped_ms_ = reaped_ms_ = saved.reaped_ms;
+  if (saved.is_missing || saved.lacks_bounds) saved_reaped_ms_.reset();
+  for (const auto& [id, bounds] : saved.bounds) states_[id].reaped = bounds.value_or(ReapedDots());
   for (const auto& [id, seen] : partitions) {
-    if (gaps->reaped_by_older_release || std::ranges::count(gaps->damaged, id) > 0)
-      reaped_.raise(id, ReapedDots::all_of(seen));
-    // An older release has reaped nothing here, but it may have taken over the `seen` of a replica that had.
-    if (gaps->has_no_record) reaped_.raise(id, {.for_sites = seen.maxima()});
+    const bool is_damaged = saved.bounds.contains(id) && !saved.bounds.at(id);
+    if (saved.lacks_bounds || is_damaged) raise(id, ReapedDots::all_of(seen));
+    // That release may have taken over the `seen` of a replica that had reaped.
+    if (saved.is_missing) raise(id, {.for_sites = seen.maxima()});
   }
-  return {};
+}
+
+std::optional<PartitionId> ChangeTracker::take_unsaved_partition() {
+  if (unsaved_.empty()) return std::nullopt;
+  const auto entry = unsaved_.extract(unsaved_.begin());
+  ensure(reaped(entry.key()).covers(entry.mapped()), "no bound falls");
+  return entry.key();
 }
 
 // --- Events ---
@@ -71,54 +79,58 @@ void ChangeTracker::on_row_written(Partition partition, const ring::Key& key, co
 
 void ChangeTracker::on_tombstones_reaped(PartitionId partition, const ReapedDots& tombstones,
                                          std::uint64_t written_ms) {
-  reaped_.raise(partition, tombstones);
-  reaped_.raise_newest(written_ms);
+  raise(partition, tombstones);
+  reaped_ms_ = std::max(reaped_ms_, written_ms);
 }
 
 void ChangeTracker::on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
                                const causal::Object& incoming, bool has_bounds) {
-  reaped_.raise(partition, deletes_at_risk(kind, stored, incoming, reaped(partition), !has_bounds));
+  raise(partition, deletes_at_risk(kind, stored, incoming, reaped(partition), !has_bounds));
 }
 
 void ChangeTracker::on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot) {
   ReapedDots bounds;
   bounds.add_tombstone(kind, dot);
-  reaped_.raise(partition, bounds);
+  raise(partition, bounds);
   drop_caches(partition);
 }
 
 void ChangeTracker::on_writes_lost(PartitionId partition, causal::Dot dot) {
   const causal::VersionVector bound({dot});
-  reaped_.raise(partition, {.items = bound, .registers = bound});
+  raise(partition, {.items = bound, .registers = bound});
   drop_caches(partition);
 }
 
-void ChangeTracker::on_page_pulled(Partition partition, const ReapedDots& of_sender) { raise(partition, of_sender); }
+void ChangeTracker::on_page_pulled(Partition partition, const ReapedDots& of_sender) {
+  note_before_resync(partition, of_sender.resynced);
+  raise(partition.id, of_sender);
+}
 
 bool ChangeTracker::on_adopting_pull(Partition partition, const causal::Seen& pulled, bool is_linked,
                                      std::uint64_t unix_ms) {
   // This replica is the reader here, and has just taken over the sender's bounds.
   const auto& [id, own] = partition;
-  if (may_lack_deletes({id, pulled}, Reader::watch, own)) ++memory_[id].item_generation;
+  if (may_lack_deletes({id, pulled}, Reader::watch, own)) ++states_[id].item_generation;
   if (!may_lack_deletes({id, pulled}, Reader::replica, own)) return false;
   changes_.forget(id);
-  reaped_.raise_newest(unix_ms);
+  reaped_ms_ = std::max(reaped_ms_, unix_ms);
   // The sender has deferred these dots.
-  if (is_linked) memory_[id].uncompared.join(pulled.intersection(causal::aliases_of(own.without(pulled))));
+  if (is_linked) states_[id].uncompared.join(pulled.intersection(causal::aliases_of(own.without(pulled))));
   return true;
 }
 
 void ChangeTracker::on_offer_received(Partition partition, const causal::Offer& offer) {
-  reaped_.raise(partition.id, {.for_sites = offer.reaped});
+  raise(partition.id, {.for_sites = offer.reaped});
   if (causal::is_outdated(offer, partition.seen))
-    memory_[partition.id].uncompared.join(causal::uncompared_dots(offer, partition.seen));
+    states_[partition.id].uncompared.join(causal::uncompared_dots(offer, partition.seen));
 }
 
 void ChangeTracker::on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site) {
   const causal::Seen gained = offer.seen.without(partition.seen);
-  reaped_.raise(partition.id, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site))));
+  raise(partition.id, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site))));
   if (!offer.compared) return;
-  raise(partition, {.resynced = gained.maxima()});
+  note_before_resync(partition, gained.maxima());
+  raise(partition.id, {.resynced = gained.maxima()});
   changes_.forget(partition.id);
 }
 
@@ -127,15 +139,21 @@ void ChangeTracker::on_commit_failed() {
   changes_.clear();
 }
 
-void ChangeTracker::raise(Partition partition, const ReapedDots& bounds) {
+void ChangeTracker::raise(PartitionId partition, const ReapedDots& bounds) {
+  ReapedDots& present = states_[partition].reaped;
+  if (present.covers(bounds)) return;
+  unsaved_.try_emplace(partition, present);
+  present.join(bounds);
+}
+
+void ChangeTracker::note_before_resync(Partition partition, const causal::VersionVector& bound) {
   const auto& [id, seen] = partition;
   const causal::VersionVector& resynced = reaped(id).resynced;
-  if (!resynced.covers(bounds.resynced)) memory_[id].before_resync.join(seen.without(seen.up_to(resynced)));
-  reaped_.raise(id, bounds);
+  if (!resynced.covers(bound)) states_[id].before_resync.join(seen.without(seen.up_to(resynced)));
 }
 
 void ChangeTracker::drop_caches(PartitionId partition) {
-  ++memory_[partition].item_generation;
+  ++states_[partition].item_generation;
   changes_.forget(partition);
 }
 
@@ -148,20 +166,20 @@ bool ChangeTracker::may_lack_deletes(Partition partition, Reader reader, const c
 ChangeTracker::Arrival ChangeTracker::arrival_of(Partition partition, const causal::Seen& values) const {
   if (values.empty()) return Arrival::complete;
   const causal::Seen held = causal::with_aliases(values).intersection(partition.seen);
-  if (!memory_of(partition.id).before_resync.covers(held, reaped(partition.id).resynced)) return Arrival::skipped;
+  if (!state_of(partition.id).before_resync.covers(held, reaped(partition.id).resynced)) return Arrival::skipped;
   return held.covers(values) ? Arrival::complete : Arrival::pending;
 }
 
 ItemChanges::Found ChangeTracker::find_items(Partition partition, const ring::ItemRange& range,
                                              const ItemChanges::Wanted& wanted, std::size_t limit,
                                              std::uint64_t now_ms) {
-  return item_changes_.find(range, wanted, limit, {partition.seen, memory_of(partition.id).item_generation}, now_ms);
+  return item_changes_.find(range, wanted, limit, {partition.seen, state_of(partition.id).item_generation}, now_ms);
 }
 
-const ChangeTracker::Memory& ChangeTracker::memory_of(PartitionId partition) const {
-  static const Memory nothing;
-  const auto found = memory_.find(partition);
-  return found != memory_.end() ? found->second : nothing;
+const ChangeTracker::State& ChangeTracker::state_of(PartitionId partition) const {
+  static const State nothing;
+  const auto found = states_.find(partition);
+  return found != states_.end() ? found->second : nothing;
 }
 
 }  // namespace starling::storage

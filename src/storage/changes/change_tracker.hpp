@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "causal/offer.hpp"
 #include "storage/changes/change_cache.hpp"
 #include "storage/changes/item_changes.hpp"
-#include "storage/changes/reaped_records.hpp"
+#include "storage/changes/reaped_dots.hpp"
 
 namespace starling::storage {
 
@@ -39,7 +41,7 @@ namespace starling::storage {
 /// |                      | resync also resynced | after a resync   | only for the values that were here.             |
 /// | on_partition_reset   |                      | both             | `seen` shrinks, so old dots can arrive again.   |
 /// | on_commit_failed     |                      | all partitions'  | The next writes get the same dots.              |
-/// | load                 | all, or for_sites    |                  | A record is damaged, or older than the bounds.  |
+/// | on_loaded            | all, or for_sites    |                  | A record is damaged, or older than the bounds.  |
 ///
 /// No bound falls, not even when its partition is dropped. A bound that is too high only makes a reader start again.
 /// tests/contract/links_model_test.cpp checks the rule.
@@ -67,10 +69,20 @@ class ChangeTracker {
   ChangeTracker(std::size_t change_bytes, std::size_t item_change_bytes)
       : changes_(change_bytes), item_changes_(item_change_bytes) {}
 
-  /// Reads the bounds, and forgets what is known only in memory about these partitions, which must be all.
-  Result<> load(Engine& engine, std::span<const Partition> partitions);
-  /// Writes the bounds that have risen, in the current transaction.
-  Result<> save(Engine& engine) { return reaped_.save(engine); }
+  // --- The durable state (reaped_records.hpp) ---
+
+  struct Saved {
+    std::uint64_t reaped_ms{};
+    std::map<PartitionId, Result<ReapedDots>> bounds{};  ///< an error for a damaged record
+    bool is_missing{};                                   ///< only an older release has run here, and reaped nothing
+    bool lacks_bounds{};                                 ///< an older release has reaped here
+  };
+  /// Forgets all else. `partitions` must be all that the shard has.
+  void on_loaded(const Saved& saved, std::span<const Partition> partitions);
+  /// Returns a partition whose bounds have risen, which the caller must save in the current transaction.
+  std::optional<PartitionId> take_unsaved_partition();
+  /// Returns whether that holds for reaped_ms().
+  bool take_unsaved_time() { return std::exchange(saved_reaped_ms_, reaped_ms_) != reaped_ms_; }
 
   // --- Events ---
 
@@ -99,7 +111,7 @@ class ChangeTracker {
   void on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site);
   /// The partition has been dropped or recovered.
   void on_partition_reset(PartitionId partition) { drop_caches(partition); }
-  /// Call load() next.
+  /// Call on_loaded() next.
   void on_commit_failed();
 
   // --- Questions ---
@@ -110,10 +122,10 @@ class ChangeTracker {
   Arrival arrival_of(Partition partition, const causal::Seen& values) const;
   /// Returns the dots that the other replicas' resync has not compared, as a refused offer or a pull shows. No
   /// tombstone comes for such a value, so this replica adds one when the value goes.
-  const causal::Seen& uncompared(PartitionId partition) const { return memory_of(partition).uncompared; }
-  const ReapedDots& reaped(PartitionId partition) const { return reaped_.of(partition); }
+  const causal::Seen& uncompared(PartitionId partition) const { return state_of(partition).uncompared; }
+  const ReapedDots& reaped(PartitionId partition) const { return state_of(partition).reaped; }
   /// As in WriteMemory.
-  std::uint64_t reaped_ms() const { return reaped_.newest_ms(); }
+  std::uint64_t reaped_ms() const { return reaped_ms_; }
 
   // --- The caches ---
 
@@ -130,22 +142,26 @@ class ChangeTracker {
   }
 
  private:
-  /// What is known about a partition only until a restart. Without it, readers start again more often.
-  struct Memory {
+  /// Of one partition. Only the bounds are durable; without the rest, readers start again more often.
+  struct State {
+    ReapedDots reaped{};
     std::uint64_t item_generation{};  ///< a collection's log in ItemChanges is valid for one of these
     causal::Seen uncompared{};
     causal::Seen before_resync{};  ///< dots within ReapedDots::resynced that certainly came in another way
   };
 
-  const Memory& memory_of(PartitionId partition) const;
-  /// Raises bounds that may include ReapedDots::resynced.
-  void raise(Partition partition, const ReapedDots& bounds);
+  const State& state_of(PartitionId partition) const;
+  void raise(PartitionId partition, const ReapedDots& bounds);
+  /// Call it before raising ReapedDots::resynced to `bound`.
+  void note_before_resync(Partition partition, const causal::VersionVector& bound);
   void drop_caches(PartitionId partition);
 
-  ReapedRecords reaped_;
   ChangeCache changes_;
   ItemChanges item_changes_;
-  std::map<PartitionId, Memory> memory_;
+  std::map<PartitionId, State> states_;
+  std::map<PartitionId, ReapedDots> unsaved_;  ///< the partitions whose bounds have risen, with their saved ones
+  std::uint64_t reaped_ms_{};
+  std::optional<std::uint64_t> saved_reaped_ms_;  ///< unset if the record has to be written
 };
 
 }  // namespace starling::storage

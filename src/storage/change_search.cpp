@@ -1,4 +1,4 @@
-#include "storage/changes/change_search.hpp"
+#include "storage/change_search.hpp"
 
 #include <algorithm>
 #include <utility>
