@@ -40,6 +40,7 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
   struct Held {
     NodeId node;
     std::vector<causal::Dot> dots;
+    bool has_tombstone{};
   };
   std::vector<Held> held;
   if (ring::holds_plain_values(key.kind))
@@ -48,7 +49,8 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
   auto survivor = surviving_state(answers);
   causal::Object joined;
   for (auto& [place, object, verified] : answers) {
-    held.push_back({replicas[place], dots_of(object)});
+    const bool has_tombstone = std::ranges::any_of(object.siblings, &causal::Sibling::tombstone);
+    held.push_back({replicas[place], dots_of(object), has_tombstone});
     joined = causal::join(std::move(joined), std::move(object));
   }
 
@@ -60,15 +62,18 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
     const bool ours = behind.node == step.self;
     if (!ours && bytes.size() > wire::object_bytes_max) continue;  // left to anti-entropy, which has it go in parts
     step.out.notice(port::NoticeKind::read_repaired, port::Severity::count, behind.node);
+    // Such a replica must not take the repair for a new write that has replaced its tombstone (storage::ChangeTracker).
+    const bool is_like_hint = behind.has_tombstone && ring::holds_plain_values(key.kind);
     if (ours)
-      step.out.store(step.ticket(), storage::Merge{partition, key, bytes});
+      step.out.store(step.ticket(), storage::Merge{partition, key, bytes, is_like_hint});
     else
       step.out.send(behind.node, wire::MergeRequest{.request = step.request(),
                                                     .epoch = step.view.ring.version(partition),
                                                     .partition = partition,
                                                     .key = key.bytes,
                                                     .object = bytes,
-                                                    .ttl = step.ttl()});
+                                                    .ttl = step.ttl(),
+                                                    .background = is_like_hint});
   }
   // The survivor's replica refuses the empty state, and repairs the others.
   if (survivor && joined.siblings.empty()) return *std::move(survivor);

@@ -296,17 +296,19 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   const auto seen_by_sender = incoming == Incoming::hinted ? object.context : causal::VersionVector();
   const causal::Dot only = object.siblings.size() == 1 ? object.siblings.front().dot : causal::Dot();
   const bool confirms_deadlines = !unread_.contains(partition) && !has_unseen_touch(stored, object.context);
-  if (std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone))
-    changes_.on_merging(partition, key.kind, stored, object, incoming == Incoming::of_many);
+  using enum ChangeTracker::Source;
+  const auto source = incoming == Incoming::of_many ? page : incoming == Incoming::hinted ? repair : write;
+  const bool hides_delete = std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone) &&
+                            changes_.on_merging(partition, key.kind, stored, object, source);
   Removals removals = crosses ? prepare_linked_join(partition, stored, object) : Removals();
   removals.is_unexplained |= removes_by_alias;
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));
   // An empty join says nothing about replaced writes: we may have lost the row.
   const causal::Retired retired = outcome.filled.siblings.empty() ? causal::Retired() : replaced_.settle(outcome.filled);
-  bool dropped = retired.changed;
+  bool dropped = retired.changed || hides_delete;
   if (crosses)
     dropped = report_removals(partition, key.kind, removals, dropped, outcome.filled);
-  else if (retired.marked_attempt)
+  else if (retired.marked_attempt || hides_delete)
     mark_drop(partition, outcome.filled);
   MergeAnswer answer{.changed = outcome.changed || dropped,
                      .sole = outcome.filled.siblings.size() == 1 && outcome.filled.siblings.front().dot == only,

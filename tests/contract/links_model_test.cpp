@@ -269,7 +269,8 @@ class SitesModel {
 
   /// Acts like a read repair, with the defence of lost rows.
   void repair(std::size_t site, LinkedStore& to, LinkedStore& from, const ring::Key& key) {
-    const auto merged = ask<storage::MergeAnswer>(to, storage::Merge{here, key, causal::encode(state_of(from, key))});
+    const auto merged =
+        ask<storage::MergeAnswer>(to, storage::Merge{here, key, causal::encode(state_of(from, key)), true});
     CHECK_MESSAGE(!merged.row_lost, "a verified replica of site ", site, " defends a deleted value");
   }
 

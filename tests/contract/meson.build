@@ -15,7 +15,8 @@ test('contract storage',
     dependencies: [storage_conversion, sim_vfs, fmt, rapidcheck, test_main]),
   suite: ['contract', 'storage'], timeout: 900)  # it waits for a real disk
 test('contract links model',
-  executable('contract_links_model', 'links_model_test.cpp', dependencies: [protocols, storage, fmt, optimised_test_main]),
+  executable('contract_links_model', 'change_tracker_test.cpp', 'links_model_test.cpp',
+    dependencies: [protocols, storage, fmt, optimised_test_main]),
   suite: ['contract', 'storage'], timeout: 900)
 test('contract buckets',
   executable('contract_buckets', 'buckets_test.cpp', 'name_index_test.cpp', dependencies: [storage, protocols, gateway, fmt, test_main]),

@@ -21,6 +21,24 @@ causal::VersionVector bound_for(ChangeTracker::Reader reader, const ReapedDots& 
   return bound;
 }
 
+bool is_dropped_delete(const causal::Sibling& old, const causal::Object& incoming) {
+  return old.tombstone && !causal::is_retry_record(old) && incoming.context.covers(old.dot) &&
+         incoming.find(old.dot) == nullptr;
+}
+
+/// Returns whether the merge puts values in the place of a tombstone that may not have replaced it. A reader can have
+/// them from another replica, beside the deleted value, so their dots do not make it read the key.
+bool may_hide_delete(const causal::Object& stored, const causal::Object& incoming) {
+  const auto is_new = [&](const causal::Sibling& one) { return stored.find(one.dot) == nullptr; };
+  const auto is_hidden = [&](const causal::Sibling& old) {
+    const auto follows = [&](const causal::Sibling& one) {
+      return one.dot.actor == old.dot.actor && one.dot > old.dot;
+    };
+    return is_dropped_delete(old, incoming) && std::ranges::none_of(incoming.siblings, follows);
+  };
+  return std::ranges::any_of(incoming.siblings, is_new) && std::ranges::any_of(stored.siblings, is_hidden);
+}
+
 /// Returns the bounds for the tombstones that a merge drops, in case the sender has reaped them rather than replaced
 /// them. `alone`: the sender's own bounds do not come with the row.
 ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, const causal::Object& incoming,
@@ -29,8 +47,7 @@ ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, con
   const bool brings_write = std::ranges::any_of(incoming.siblings, is_new);
   ReapedDots at_risk;
   for (const causal::Sibling& old : stored.siblings) {
-    if (!old.tombstone || causal::is_retry_record(old) || !incoming.context.covers(old.dot) || incoming.find(old.dot))
-      continue;
+    if (!is_dropped_delete(old, incoming)) continue;
     // A site that lacks the tombstone also lacks a later write from here, whose row then tells it of the delete.
     const auto follows = [&](const causal::Sibling& one) {
       if (one.dot.actor == old.dot.actor) return one.dot > old.dot;
@@ -83,9 +100,10 @@ void ChangeTracker::on_tombstones_reaped(PartitionId partition, const ReapedDots
   reaped_ms_ = std::max(reaped_ms_, written_ms);
 }
 
-void ChangeTracker::on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
-                               const causal::Object& incoming, bool has_bounds) {
-  raise(partition, deletes_at_risk(kind, stored, incoming, reaped(partition), !has_bounds));
+bool ChangeTracker::on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
+                               const causal::Object& incoming, Source source) {
+  raise(partition, deletes_at_risk(kind, stored, incoming, reaped(partition), source != Source::page));
+  return source == Source::repair && ring::holds_plain_values(kind) && may_hide_delete(stored, incoming);
 }
 
 void ChangeTracker::on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot) {
@@ -133,6 +151,8 @@ void ChangeTracker::on_adopting_offer(Partition partition, const causal::Offer& 
   raise(partition.id, {.resynced = gained.maxima()});
   changes_.forget(partition.id);
 }
+
+void ChangeTracker::on_partition_reset(PartitionId partition) { drop_caches(partition); }
 
 void ChangeTracker::on_commit_failed() {
   item_changes_.clear();

@@ -44,7 +44,9 @@ namespace starling::storage {
 /// | on_loaded            | all, or for_sites    |                  | A record is damaged, or older than the bounds.  |
 ///
 /// No bound falls, not even when its partition is dropped. A bound that is too high only makes a reader start again.
-/// tests/contract/links_model_test.cpp checks the rule.
+///
+/// The model test, tests/contract/links_model_test.cpp with change_tracker_test.cpp, fails without any one entry of the
+/// table. It does not concern reaped_ms(), which serves retried writes.
 class ChangeTracker {
  public:
   /// They differ in the deletes that concern them.
@@ -54,6 +56,12 @@ class ChangeTracker {
     feed,           ///< those of clients' keys and items
     register_feed,  ///< those of atomic keys and items
     watch,          ///< those of items
+  };
+  /// Where a merged row comes from.
+  enum class Source : std::uint8_t {
+    page,    ///< a pull or a link, which brings the sender's bounds too
+    write,   ///< usually a write that has just been made
+    repair,  ///< a hint or a read repair, whose values may be older than a tombstone that the sender has reaped
   };
   enum class Arrival : std::uint8_t {
     pending,   ///< this replica has not seen all of the values
@@ -93,9 +101,10 @@ class ChangeTracker {
                       std::uint64_t now_ms);
   /// `written_ms`: when the newest of them was written, since 1970.
   void on_tombstones_reaped(PartitionId partition, const ReapedDots& tombstones, std::uint64_t written_ms);
-  /// Call it before a row with a tombstone is joined with `incoming`. `has_bounds`: the sender's come with the row.
-  void on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
-                  const causal::Object& incoming, bool has_bounds);
+  /// Call it before a row with a tombstone is joined with `incoming`. Returns whether the result needs a tombstone with
+  /// a new dot, because the bounds would also expire the feed's consumers, for whom nothing is reaped.
+  [[nodiscard]] bool on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
+                                const causal::Object& incoming, Source source);
   /// A value has gone without a tombstone. `seen` is about to gain `dot`, which stands for the delete.
   void on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot);
   /// No replica has some writes that this site has made. `seen` is about to gain `dot`, which stands for their loss.
@@ -110,7 +119,7 @@ class ChangeTracker {
   /// `site` is this cluster.
   void on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site);
   /// The partition has been dropped or recovered.
-  void on_partition_reset(PartitionId partition) { drop_caches(partition); }
+  void on_partition_reset(PartitionId partition);
   /// Call on_loaded() next.
   void on_commit_failed();
 

@@ -401,6 +401,19 @@ TEST_CASE("a hedge asks only for the digest of a large object that is already he
   }
 }
 
+TEST_CASE("a replica can tell a repair that takes its tombstone from a new write") {
+  for (const causal::Object* behind : {&old_value, &deleted}) {
+    World world;
+    world.get("k");
+    causal::Object reaped = other_value;
+    reaped.context.advance(a2);
+    world.storage_answers(got(reaped));
+    world.reply(second, digest(world.sent_to<wire::ReadRequest>(second), *behind));
+    world.reply(second, full(world.sent_to<wire::ReadRequest>(second), *behind));
+    CHECK(world.sent_to<wire::MergeRequest>(second).background == (behind == &deleted));
+  }
+}
+
 TEST_CASE("a late local read is hedged as well") {
   World world;
   world.get("k");
