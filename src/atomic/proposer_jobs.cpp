@@ -4,6 +4,7 @@
 
 #include "atomic/home_rules.hpp"
 #include "atomic/proposer.hpp"
+#include "base/backoff.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
 
@@ -173,7 +174,7 @@ void Proposer::retry(Instance& instance, Step& step) {
   instance.reservations = {};
   if (++instance.attempts <= 2) return begin(instance, step);
   enter(instance, Phase::backoff, step);
-  instance.timeout = step.view.now + 1ms * static_cast<int>(random_.below(5 * std::min(instance.attempts, 20U)));
+  instance.timeout = step.view.now + backoff(10ms, 100ms, instance.attempts - 3, random_);
 }
 
 /// Returns the jobs to their routers, which try other replicas. Keeps those that the next round may complete.

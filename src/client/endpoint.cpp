@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
 #include "client/error.hpp"
 #include "client/fields.hpp"
 #include "protocol/results/node.hpp"
@@ -157,7 +158,7 @@ void Endpoint::break_off(Connection& connection, const std::string& why, api::Er
   failure_ = code;
   why_ = why;
   failed_at_ = Loop::now();
-  next_try_ = failed_at_ + std::min<Duration>(first_pause * (1 << std::min(failures_, 6U)), longest_pause);
+  next_try_ = failed_at_ + backoff(first_pause, longest_pause, failures_);
   ++failures_;
   listener_.on_unusable(*this, why);
 }

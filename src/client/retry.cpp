@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
 #include "client/error.hpp"
 
 namespace starling::client {
@@ -21,9 +22,7 @@ bool may_be_overload(api::ErrorCode code) {
 
 Duration pause_before_retry(const api::Error& error, std::uint32_t attempts, Random& random) {
   if (error.code == api::ErrorCode::connection_lost && attempts <= 1) return 0ms;
-  const Duration least =
-      std::max<Duration>(std::min<Duration>(5ms * (1 << std::min(attempts, 5U)), 125ms), error.retry_after);
-  return least + Duration(random.below(static_cast<std::uint64_t>(least.count())));
+  return with_jitter(std::max<Duration>(backoff(10ms, 250ms, attempts), 2 * error.retry_after), random);
 }
 
 api::Error final_error(api::Error last, bool was_in_doubt) {

@@ -2,6 +2,7 @@
 #include <exception>
 #include <thread>
 
+#include "base/backoff.hpp"
 #include "client/implementation.hpp"
 
 namespace starling::api {
@@ -78,9 +79,10 @@ class Update {
   /// Returns the jittered exponential backoff before the next read. Its unit is the duration of the last write.
   milliseconds pause() const {
     if (rounds_ == 0) return {};
-    const milliseconds backoff = std::max(milliseconds(5), write_took_) * (1 << std::min(rounds_ - 1, 8));
-    const milliseconds longest = std::min({backoff, milliseconds(1000), time_left() / 4});
-    return longest * (50 + request_id_of({}) % 50) / 100;
+    Random random(request_id_of({}));
+    const milliseconds longest = std::clamp<milliseconds>(time_left() / 4, 0ms, 1s);
+    return std::chrono::duration_cast<milliseconds>(
+        backoff(std::max(milliseconds(5), write_took_), longest, static_cast<std::uint32_t>(rounds_ - 1), random));
   }
 
   Result<std::string> result() && { return error_ ? Result<std::string>(*std::move(error_)) : std::move(value_); }

@@ -1,20 +1,12 @@
 #include "repair/backoff.hpp"
 
-#include <algorithm>
+#include "base/backoff.hpp"
 
 namespace starling::repair {
 
-namespace {
-
-constexpr std::uint32_t doublings_max = 16;
-
-}  // namespace
-
 Instant Backoff::fail(Share share, Instant now) {
   Failures& failures = failures_[share];
-  const Duration longest = std::min(first_ * (1 << std::min(failures.count++, doublings_max)), longest_);
-  const auto scatter = Duration(random_.below(static_cast<std::uint64_t>(longest.count() / 2) + 1));
-  return failures.not_before = now + longest - scatter;
+  return failures.not_before = now + backoff(first_, longest_, failures.count++, random_);
 }
 
 void Backoff::forget(NodeId peer) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::topology {
@@ -130,7 +131,7 @@ void Participant::ask(port::Outbox& out) const {
 }
 
 void Participant::arm(Instant now, port::Outbox& out) {
-  period_ = period_ == Duration{} ? config_.query_period : std::min(period_ * 2, config_.query_period_max);
+  period_ = backoff(config_.query_period, config_.query_period_max, queries_++);
   timer_ = tickets_.next();
   out.arm(timer_, now + period_);
 }
@@ -140,6 +141,7 @@ void Participant::forget() {
   ring_.reset();
   proposal_ = {};
   period_ = {};
+  queries_ = 0;
 }
 
 }  // namespace starling::topology

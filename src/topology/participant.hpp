@@ -48,6 +48,7 @@ class Participant {
   port::Ticket timer_;
   port::Ticket save_;
   Duration period_{};
+  std::uint32_t queries_{};
 };
 
 }  // namespace starling::topology

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.hpp"
 #include "base/ensure.hpp"
 
 namespace starling::topology {
@@ -26,7 +27,7 @@ void Proposer::start(const ring::Ring& present, Bytes ring, Instant now, port::O
   ring_ = std::move(ring);
   ring_ballot_ = {};
   round_ = 0;
-  pause_ = outbid_pause;
+  times_outbid_ = 0;
   own_.in_doubt() ? start_recollecting(now, out) : start_ballot(now, out);
 }
 
@@ -131,8 +132,7 @@ bool Proposer::count(NodeId voter) {
 void Proposer::be_outbid(const wire::Ballot& by, Instant now, port::Outbox& out) {
   stage_ = Stage::outbid;
   round_ = std::max(round_, by.round);
-  arm(Duration{static_cast<Duration::rep>(random_.below(static_cast<std::uint64_t>(pause_.count())))}, now, out);
-  pause_ = std::min(pause_ * 2, outbid_pause_max);
+  arm(backoff(outbid_pause, outbid_pause_max, times_outbid_++, random_), now, out);
 }
 
 void Proposer::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {

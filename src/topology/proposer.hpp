@@ -78,7 +78,7 @@ class Proposer {
   Bytes ring_;                    ///< what is to be accepted: ours, if there is one, or ...
   wire::Ballot ring_ballot_;      ///< ... what a voter has accepted under this ballot
   std::set<NodeId> heard_;        ///< voters that have said yes in this stage
-  Duration pause_{outbid_pause};  ///< at most so long after the next refusal
+  std::uint32_t times_outbid_{};
   std::uint64_t offers_{};
   port::Ticket timer_;
   std::optional<ring::Ring> decided_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.hpp"
 #include "base/ensure.hpp"
 #include "wire/codec.hpp"
 
@@ -256,7 +257,7 @@ void Connections::on_up(Connection& connection) {
     }
   }
   if (!peer.address) peer.address = connection.theirs().peer;
-  peer.pause = Duration::zero();
+  peer.failed_dials = 0;
   peer.reported_disconnected = false;
   peer.awaited = false;
   connection.send_frames(peer.waiting);
@@ -367,9 +368,9 @@ void Connections::dial(Peer& peer, wire::Version newest) {
 }
 
 void Connections::dial_failed(Peer& peer, bool unwanted) {
-  peer.pause = std::clamp(peer.pause * 2, backoff_min, backoff_max);
-  peer.next_dial = driver_.now() + peer.pause;
-  peer.awaited = unwanted && peer.pause <= unwanted_pause_max;
+  const Duration pause = backoff(backoff_min, backoff_max, peer.failed_dials++);
+  peer.next_dial = driver_.now() + pause;
+  peer.awaited = unwanted && pause <= unwanted_pause_max;
   if (peer.awaited) return;
   // These frames never reached a socket, and are discarded here. A write among them can safely go to another replica.
   fail_undelivered(peer.node, std::exchange(peer.waiting, Bytes()));

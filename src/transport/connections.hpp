@@ -66,7 +66,7 @@ class Connections final : private ConnectionOwner {
     Connection* retiring = nullptr;    ///< draining, while `connection` is null
     Connection* dialled = nullptr;     ///< connecting
     Bytes waiting;                     ///< frames for the dialled connection
-    Duration pause{};                  ///< before the next dial
+    std::uint32_t failed_dials{};      ///< in a row
     Instant next_dial;
     bool awaited = false;  ///< it rejected our dial; its own is expected
     bool reported_disconnected = false;

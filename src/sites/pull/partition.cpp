@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.hpp"
 #include "base/ensure.hpp"
 
 namespace starling::sites {
@@ -24,7 +25,7 @@ void Failures::add(Error error) {
   last = std::move(error);
 }
 
-Duration Failures::backoff(Duration first) const { return first * (1U << std::min(count, 4U)); }
+Duration Failures::backoff(Duration first) const { return starling::backoff(first, 16 * first, count); }
 
 void Partition::on_surveyed(causal::Seen own, Instant now) {
   position.set_own(std::move(own));

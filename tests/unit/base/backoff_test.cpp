@@ -1,0 +1,30 @@
+#include "base/backoff.hpp"
+
+#include <doctest/doctest.h>
+
+#include <set>
+
+namespace starling {
+namespace {
+
+TEST_CASE("a backoff doubles up to its bound, however many failures there are") {
+  CHECK(backoff(50ms, 1s, 0) == 50ms);
+  CHECK(backoff(50ms, 1s, 4) == 800ms);
+  CHECK(backoff(50ms, 1s, 5) == 1s);
+  CHECK(backoff(50ms, 1s, UINT32_MAX) == 1s);
+  CHECK(backoff(2s, 1s, 0) == 1s);
+  CHECK(backoff(0s, 1s, UINT32_MAX) == 0s);
+}
+
+TEST_CASE("a random backoff is spread over the upper half") {
+  Random random(1);
+  std::set<Duration> pauses;
+  for (int draw = 0; draw < 1000; ++draw) pauses.insert(backoff(50ms, 1s, 1, random));
+  CHECK(*pauses.begin() >= 50ms);
+  CHECK(*pauses.begin() < 55ms);
+  CHECK(*pauses.rbegin() > 95ms);
+  CHECK(*pauses.rbegin() <= 100ms);
+}
+
+}  // namespace
+}  // namespace starling
