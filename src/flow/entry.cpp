@@ -40,6 +40,12 @@ std::uint64_t first_reply_cost(RequestKind kind) {
 bool Entry::admit(port::ClientAsked& asked, Duration default_timeout, Instant now, port::Outbox& out) {
   const std::optional<Demand> demand = demand_of(asked, default_timeout);
   if (!demand || planted(Bug::requests_not_limited)) return true;
+  if (const Duration pause = 1ms * asked.priority.pause_ms; pause != Duration()) {
+    start_measuring(now, out);
+    paused_.emplace(now + pause, FairQueue::Request{std::move(asked), *demand});
+    ++waiting_;
+    return false;
+  }
   Lane& lane = lane_of(demand->kind);
   FairQueue::Tenant& tenant = lane.queue.tenant(demand->tenant);
   if (lane.queue.empty() && lane.load < lane.limit) {
@@ -73,6 +79,17 @@ std::optional<port::ClientAsked> Entry::take_next(Instant now, port::Outbox& out
     return std::move(asked);
   }
   return std::nullopt;
+}
+
+/// Their timeouts begin only now. The gateway bounds their number, so the queue's bound does not apply.
+void Entry::queue_paused(Instant now) {
+  while (!paused_.empty() && paused_.begin()->first <= now) {
+    FairQueue::Request request = std::move(paused_.extract(paused_.begin()).mapped());
+    request.arrived = now;
+    FairQueue& queue = lane_of(request.demand.kind).queue;
+    FairQueue::Tenant& tenant = queue.tenant(request.demand.tenant);
+    queue.push(tenant, std::move(request));
+  }
 }
 
 void Entry::begin(port::ClientToken token, const Demand& demand, FairQueue::Tenant& tenant, Instant now,
@@ -284,7 +301,8 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
     if (!late.empty()) refuse(late, now, out);
   }
   control_.set_load(load, hedge_delay);
-  is_measuring_ = hedge_delay != Duration() ||
+  queue_paused(now);
+  is_measuring_ = hedge_delay != Duration() || has_waiting() ||
                   std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.load >= increment_min; });
   if (is_measuring_) control_.start_timer(now, out);
 }

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "base/id_table.hpp"
@@ -70,6 +71,7 @@ class Entry {
 
   Lane& lane_of(RequestKind kind) { return lanes_[static_cast<std::size_t>(kind)]; }
   void begin(port::ClientToken token, const Demand& demand, FairQueue::Tenant& tenant, Instant now, port::Outbox& out);
+  void queue_paused(Instant now);
   void start_measuring(Instant now, port::Outbox& out);
   /// Returns the longest queue that this kind of request has to pass.
   Control::Queue queue_of(RequestKind kind, Instant now) const;
@@ -86,7 +88,8 @@ class Entry {
   Control& control_;
   std::array<Lane, static_cast<std::size_t>(RequestKind::kinds)> lanes_;
   IdTable<port::ClientToken, Admitted> admitted_;
-  std::size_t waiting_{};
+  std::multimap<Instant, FairQueue::Request> paused_;  ///< by the end of their port::Priority::pause_ms
+  std::size_t waiting_{};                              ///< there, and in the lanes
   bool is_measuring_{};     ///< only while some lane is busy, so that a light load needs no timer
   Control::Queues queues_;  ///< decaying maxima
   Instant hedges_delayed_until_;

@@ -63,6 +63,7 @@ struct Priority {
   std::uint32_t steps_done{};  ///< the earlier requests of its operation that have succeeded
   std::uint32_t steps_left{};  ///< so many like it begin once it has succeeded
   bool is_patient{};  ///< its client states no timeout and does not retry, so the timeout begins after the wait
+  std::uint16_t pause_ms{};  ///< it repeats a request that was refused, and must wait for so long
 };
 struct ClientAsked {
   ClientToken token;

@@ -52,7 +52,7 @@ void Scheduler::send(port::ClientRequest&& request, Task::Step&& step) {
   const Charge charge = step.charge;
   waiting_ += step.purpose == Purpose::wait;
   const port::Priority priority{guard_.share().user_id(), steps_done + step.task->steps_done_,
-                                std::exchange(step.task->steps_left_, 0), limits_.follows_node};
+                                std::exchange(step.task->steps_left_, 0), limits_.follows_node, step.pause_ms};
   requests_.emplace_back(steps_.emplace(std::move(step)), std::move(request), priority);
   hold(charge);
 }

@@ -18,6 +18,9 @@ struct RetryRule {
   std::optional<Duration> timeout{};  ///< unless the client names one
 };
 
+/// Four such pauses leave a client that waits for a chunk most of its time.
+constexpr std::uint32_t pause_ms_max = 1000;
+
 /// The retry table. A client's own request is never repeated: only the client knows whether that is safe. Chunks never
 /// change and the records of uploads merge, so both are repeated even when in doubt. The next sweep repeats a sweep.
 RetryRule rule_for(Purpose purpose) {
@@ -98,6 +101,8 @@ void Task::on_reply(Step& step, port::ClientReply&& reply) {
         retry && !gives_up && (meaning_of(code).retryable || code == ErrorCode::in_doubt)) {
       if (code == ErrorCode::unavailable) lower_level(*retry, write_level);
       ensure(step.purpose != Purpose::client, "only the client repeats its own request");
+      const std::uint32_t advised_ms = code == ErrorCode::overloaded ? failure->error.retry_after_ms : 0;
+      step.pause_ms = static_cast<std::uint16_t>(std::min(advised_ms, pause_ms_max));
       return attempt(std::move(*retry), std::move(step));
     }
     // Whatever became of an internal request, the client's key is unchanged.

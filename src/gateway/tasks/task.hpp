@@ -104,6 +104,7 @@ class Task {
     int stage{};
     std::unique_ptr<port::ClientRequest> retry{};  ///< a copy, unless this is the last attempt
     Charge charge{};
+    std::uint16_t pause_ms{};  ///< as in port::Priority
   };
 
   template <class Reply>

@@ -64,6 +64,19 @@ TEST_CASE_FIXTURE(EntryScene, "a burst that can finish within its timeout is not
   CHECK(refusals().empty());
 }
 
+TEST_CASE_FIXTURE(EntryScene, "a repeated request pauses for as long as its refusal has advised, and others do not") {
+  port::ClientAsked repeated = get("repeated");
+  repeated.priority.pause_ms = 200;
+  ask(std::move(repeated));
+  ask(get("other"));
+  for (int turn = 0; turn < 9; ++turn) run_turn(1us);
+  CHECK(done["other"] == 1);
+  CHECK(running.empty());
+  run_turn(1us);
+  CHECK(running.size() == 1);
+  CHECK_FALSE(entry.has_waiting());
+}
+
 TEST_CASE_FIXTURE(EntryScene, "the watches that wait for their turn are bounded") {
   for (int request = 0; request < 101'000; ++request)
     ask({{++last_token}, port::ItemWatchRequest{.range = {ring::collection_prefix("", "c")}}, {}});

@@ -27,7 +27,10 @@ struct ChannelClient final : Receiver {
   /// Answers requests until there are none.
   void serve() {
     for (auto asked = poll(); !asked.empty(); asked = poll())
-      for (Asked& one : asked) channel.reply(one.id, node.answer(std::move(one.request)));
+      for (Asked& one : asked) {
+        paused_ms += one.priority.pause_ms;
+        channel.reply(one.id, node.answer(std::move(one.request)));
+      }
   }
 
   StoreNode& node;
@@ -35,6 +38,7 @@ struct ChannelClient final : Receiver {
   std::optional<Outcome> outcome;
   std::vector<Outcome> parts;
   std::size_t unread = 0;
+  std::uint64_t paused_ms = 0;  ///< by all requests that were served
 };
 
 /// A gateway with small chunks that runs one operation at a time.

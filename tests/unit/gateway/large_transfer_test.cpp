@@ -93,6 +93,21 @@ TEST_CASE("chunks are retried after a transient failure") {
   CHECK(store.download(store.upload(value)).value().bytes == value);
 }
 
+TEST_CASE("a chunk that is refused waits for as long as the refusal advises") {
+  TinyStore store;
+  const UploadToken token = store.upload("");
+  int requests = 0;
+  store.trouble = [&](const port::ClientRequest&) -> std::optional<Error> {
+    return ++requests == 6 ? std::optional(Error{ErrorCode::overloaded, "the disk is at its limit", 300})
+                           : std::nullopt;
+  };
+  ChannelClient client(store.gateway, store);
+  client.channel.submit({&method_named("kv.upload_write"), {}, op::UploadWrite{token, noise(10 * tiny)}});
+  client.serve();
+  CHECK(std::holds_alternative<Progress>(client.outcome.value()));
+  CHECK(client.paused_ms == 300);
+}
+
 TEST_CASE("a transfer ends with the reason of a lasting failure") {
   TinyStore store;
   const UploadToken token = store.upload(noise(tiny));
