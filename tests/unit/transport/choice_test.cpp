@@ -4,7 +4,7 @@
 
 namespace starling::connections_tests {
 
-using namespace connections;
+using namespace transport;
 
 namespace {
 

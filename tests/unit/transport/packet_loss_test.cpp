@@ -4,7 +4,7 @@
 
 namespace starling::connections_tests {
 
-using namespace connections;
+using namespace transport;
 
 TEST_CASE("a few packets that were sent again say nothing, many say how many get lost") {
   PacketLoss loss;
