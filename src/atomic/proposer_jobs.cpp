@@ -174,7 +174,7 @@ void Proposer::retry(Instance& instance, Step& step) {
   instance.reservations = {};
   if (++instance.attempts <= 2) return begin(instance, step);
   enter(instance, Phase::backoff, step);
-  instance.timeout = step.view.now + backoff(10ms, 100ms, instance.attempts - 3, random_);
+  instance.timeout = step.view.now + with_jitter(backoff(10ms, 100ms, instance.attempts - 3), random_);
 }
 
 /// Returns the jobs to their routers, which try other replicas. Keeps those that the next round may complete.

@@ -14,14 +14,9 @@ constexpr Duration backoff(Duration first, Duration longest, std::uint32_t earli
   return std::min(first, longest);
 }
 
-/// Returns between half of the pause and all of it.
+/// Returns between half of the pause and all of it, so that parties that have failed together do not retry together.
 inline Duration with_jitter(Duration pause, Random& random) {
   return pause - Duration(random.below(static_cast<std::uint64_t>(pause.count() / 2) + 1));
-}
-
-/// Use this one where many parties may fail at the same moment.
-inline Duration backoff(Duration first, Duration longest, std::uint32_t earlier_failures, Random& random) {
-  return with_jitter(backoff(first, longest, earlier_failures), random);
 }
 
 }  // namespace starling

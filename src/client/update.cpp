@@ -81,8 +81,8 @@ class Update {
     if (rounds_ == 0) return {};
     Random random(request_id_of({}));
     const milliseconds longest = std::clamp<milliseconds>(time_left() / 4, 0ms, 1s);
-    return std::chrono::duration_cast<milliseconds>(
-        backoff(std::max(milliseconds(5), write_took_), longest, static_cast<std::uint32_t>(rounds_ - 1), random));
+    const Duration pause = backoff(std::max(5ms, write_took_), longest, static_cast<std::uint32_t>(rounds_ - 1));
+    return std::chrono::duration_cast<milliseconds>(with_jitter(pause, random));
   }
 
   Result<std::string> result() && { return error_ ? Result<std::string>(*std::move(error_)) : std::move(value_); }

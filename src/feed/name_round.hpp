@@ -5,7 +5,7 @@
 #include <map>
 #include <vector>
 
-#include "sites/runner/runner.hpp"
+#include "sites/local/local_site.hpp"
 #include "wire/changes.hpp"
 
 namespace starling::feed {
@@ -45,5 +45,8 @@ struct NameRound {
 /// unless only the others can tell whether the position is still valid. Those are awaited briefly.
 void find_names(sites::Runner& runner, std::vector<wire::NameSearch> searches, const wire::ChangeFilter& filter,
                 std::function<void(NameRound)> then);
+
+/// Has this node answer those searches from its own replicas.
+void serve_names(sites::LocalSite& local, std::function<std::uint64_t()> highest_round);
 
 }  // namespace starling::feed

@@ -1,11 +1,10 @@
-#include "feed/name_source.hpp"
-
+// A replica's side of find_names().
 #include <algorithm>
 #include <deque>
 #include <memory>
 #include <utility>
 
-#include "wire/changes.hpp"
+#include "feed/name_round.hpp"
 
 namespace starling::feed {
 

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <utility>
 
-#include "feed/name_source.hpp"
+#include "feed/name_round.hpp"
 #include "feed/reader.hpp"
 
 namespace starling::feed {

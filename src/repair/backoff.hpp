@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <map>
 
-#include "base/random.hpp"
+#include "base/backoff.hpp"
 #include "repair/gaps.hpp"
 
 namespace starling::repair {
@@ -17,11 +17,18 @@ class Backoff {
 
   void set_longest(Duration longest) { longest_ = longest; }
   /// It has failed once more: nothing before this.
-  Instant fail(Share share, Instant now);
+  Instant fail(Share share, Instant now) {
+    Failures& failures = failures_[share];
+    return failures.not_before = now + with_jitter(backoff(first_, longest_, failures.count++), random_);
+  }
   void succeed(Share share) { failures_.erase(share); }
   /// It may be well again.
-  void forget(NodeId peer);
-  Instant not_before(Share share) const;
+  void forget(NodeId peer) {
+    std::erase_if(failures_, [&](const auto& entry) { return entry.first.first == peer; });
+  }
+  Instant not_before(Share share) const {
+    return failures_.contains(share) ? failures_.at(share).not_before : Instant{};
+  }
 
  private:
   struct Failures {

@@ -9,6 +9,7 @@
 namespace starling::storage {
 namespace {
 
+using enum ChangeTracker::Reader;
 constexpr std::size_t changed_rows_max = 4096;
 constexpr std::size_t walked_summaries_max = 250'000;
 /// Stands for the rows of other kinds, which an engine passes without telling.
@@ -160,7 +161,7 @@ Result<Result<ring::Key>> ChangeSearch::read_keys(std::vector<const ring::Key*> 
 Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::size_t bytes_max, bool resync) {
   // An old write can take the place of a reaped tombstone too.
   ChangedRows page{.partition = partition.keys.partition, .reaped = partition.reaped.of_links()};
-  page.resync = resync || may_lack_deletes(partition, ChangeTracker::Reader::link);
+  page.resync = resync || tracker_.may_lack_deletes({page.partition, partition.seen}, link, partition.since);
   causal::Seen& held = page.held.emplace();
   RowPage rows = plain_rows_of(partition.keys, changed_rows_max);
   rows.needs = [&](Token, const RowSummary& row) {
@@ -211,8 +212,8 @@ Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const
     return found;
   }
 
-  found.lacks_deletes = may_lack_deletes(
-      partition, command.registers_only ? ChangeTracker::Reader::register_feed : ChangeTracker::Reader::feed);
+  found.lacks_deletes = tracker_.may_lack_deletes({partition.keys.partition, partition.seen},
+                                                  command.registers_only ? register_feed : feed, partition.since);
   RowPage rows = plain_rows_of(partition.keys, names_max);
   rows.names_only = true;
   if (command.registers_only)

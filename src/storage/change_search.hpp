@@ -36,9 +36,6 @@ class ChangeSearch {
   bool has_walked_enough() const;
 
  private:
-  bool may_lack_deletes(const Partition& partition, ChangeTracker::Reader reader) const {
-    return tracker_.may_lack_deletes({partition.keys.partition, partition.seen}, reader, partition.since);
-  }
   /// Adds the keys' rows to the page, and returns how far it has come. It stops at a key without a row.
   Result<Result<ring::Key>> read_keys(std::vector<const ring::Key*> keys, const causal::Seen& known,
                                       std::size_t bytes_max, ChangedRows& page, bool& lacks_row);

@@ -2,7 +2,7 @@ storage_sources = files(
   'commands.cpp', 'digest_cache.cpp', 'disk_space.cpp', 'kept_state.cpp', 'kept_trees.cpp', 'recent_changes.cpp',
   'log/compactor.cpp', 'log/disk_files.cpp', 'log/entry.cpp', 'log/file_names.cpp', 'log/frame.cpp', 'log/index.cpp', 'log/log.cpp',
   'log/log_engine.cpp', 'log/recovery.cpp', 'log/free_space.cpp', 'log/salvage_log.cpp', 'log/saved_index.cpp', 'log/segment_cache.cpp', 'log/segment_copy.cpp', 'reserve.cpp', 'log/store.cpp', 'log/vote_copy.cpp', 'memory/memory_engine.cpp', 'partition_index.cpp', 'pending_changes.cpp', 'renaming.cpp', 'replaced_writes.cpp', 'row.cpp', 'row_page.cpp', 'salvage.cpp', 'seal.cpp',
-  'bucket_index.cpp', 'changes/item_changes.cpp', 'item_scan.cpp', 'reaped_records.cpp', 'shard_collections.cpp', 'seen_snapshot.cpp', 'spilled_retries.cpp', 'outline.cpp', 'command_order.cpp', 'row_summary.cpp', 'log/background_reads.cpp', 'log/entry_pieces.cpp',
+  'bucket_index.cpp', 'changes/item_changes.cpp', 'item_scan.cpp', 'shard_collections.cpp', 'seen_snapshot.cpp', 'spilled_retries.cpp', 'outline.cpp', 'command_order.cpp', 'row_summary.cpp', 'log/background_reads.cpp', 'log/entry_pieces.cpp',
   'changes/change_cache.cpp', 'change_search.cpp', 'changes/reaped_dots.cpp', 'changes/change_tracker.cpp', 'shard_changes.cpp',
   'log/row_labels.cpp', 'log/store_scan.cpp', 'sqlite/bucket_table.cpp',
   'collection_sizes.cpp', 'log/name_index.cpp', 'log/store_items.cpp', 'simple_item.cpp', 'sqlite/item_table.cpp',

@@ -13,7 +13,6 @@
 #include "storage/access.hpp"
 #include "storage/boot_record.hpp"
 #include "storage/kept_state.hpp"
-#include "storage/reaped_records.hpp"
 #include "storage/records.hpp"
 #include "storage/row.hpp"
 
@@ -204,7 +203,7 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     if (!slots_[partition.value].offers.empty()) adopt_met_offers(partition);
   if (auto saved = verification_.save(*engine_); !saved) return saved;
   if (auto saved = replaced_.spilled().save(*engine_); !saved) return saved;
-  if (auto saved = save_reaped(*engine_, changes_); !saved) return saved;
+  if (auto saved = save_reaped(); !saved) return saved;
   return save_touched_states();
 }
 
@@ -226,7 +225,6 @@ void Shard::undo(const Error& failure) {
   pending_.clear();
   new_rows_.clear();
   digests_.clear();
-  changes_.on_commit_failed();
   replaced_.clear();
   const bool full = failure.code == ErrorCode::disk_full;
   if (!full || (!planted(Bug::batch_not_undone) && !load_states()) || !count_hints()) poison(failure);
@@ -258,10 +256,7 @@ Result<> Shard::load_states() {
   const auto ring = load_sealed_record(*engine_, ring_record);
   if (!ring) return std::unexpected(ring.error());
   learn_site(*ring);
-  std::vector<ChangeTracker::Partition> partitions;
-  for (PartitionId partition; partition.value < slots_.size(); ++partition.value)
-    partitions.push_back(tracked(partition));
-  if (auto loaded = load_reaped(*engine_, partitions, changes_); !loaded) return loaded;
+  if (auto loaded = load_reaped(); !loaded) return loaded;
   if (auto loaded = replaced_.spilled().load(*engine_); !loaded) return loaded;
   return verification_.load(*engine_);
 }

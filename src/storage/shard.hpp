@@ -232,7 +232,8 @@ class Shard {
   /// Adopts the `seen` of a pull's last page.
   void adopt_pulled(const MergePage& page);
   void adopt(PartitionId partition, const causal::Seen& seen);
-  void adopt_dot(PartitionId partition, causal::Dot dot);
+  /// Adds a dot that no row has to `seen`, as that of a reaped tombstone of this kind of key.
+  void adopt_loss(PartitionId partition, ring::KeyKind kind, causal::Dot dot);
 
   /// In a transaction that has begun, up to its commit. One answer for each command, if all of it goes well.
   Result<> transact(std::span<Command> commands, std::vector<Result<Answer>>& answers,
@@ -289,6 +290,8 @@ class Shard {
   Result<> load_payload_dots();
   /// Returns the state in a hint's payload. Returns nothing if it has none, or a damaged one, which it counts.
   std::optional<causal::Object> decode_payload(const ring::Key& key, BytesView payload);
+  Result<> load_reaped();
+  Result<> save_reaped();
 
   Engine* engine_;
   Random random_;

@@ -119,8 +119,7 @@ void Shard::note_lost_writes(PartitionId partition, const causal::Seen& unclaime
   const causal::Seen lost = causal::dots_of_site(unclaimed, site_);
   if (slot(partition).state.seen().covers(lost)) return;
   const causal::Dot loss{causal::actor_of_site(site_, hash64(causal::encode(lost.maxima()))), 1};
-  changes_.on_writes_lost(partition, loss);
-  adopt_dot(partition, loss);
+  adopt_loss(partition, ring::KeyKind::atomic_item, loss);  // that kind concerns all readers of registers
 }
 
 /// The partition stays verified: it has applied every delete among these dots, or a comparison's tombstone for it.
@@ -174,12 +173,11 @@ void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
 /// that still defend it.
 void Shard::note_unexplained_removal(PartitionId partition, ring::KeyKind kind) {
   if (unread_.contains(partition)) return;  // an excluded member drops many values that have had a tombstone
-  const causal::Dot dot = issue_for_drop(partition, {});
-  changes_.on_value_lost(partition, kind, dot);
-  adopt_dot(partition, dot);
+  adopt_loss(partition, kind, issue_for_drop(partition, {}));
 }
 
-void Shard::adopt_dot(PartitionId partition, causal::Dot dot) {
+void Shard::adopt_loss(PartitionId partition, ring::KeyKind kind, causal::Dot dot) {
+  changes_.on_value_lost(partition, kind, dot);
   causal::Seen dots;
   dots.add(dot);
   adopt(partition, dots);

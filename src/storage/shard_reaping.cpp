@@ -1,11 +1,15 @@
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
+#include "base/byte_stream.hpp"
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/retry_record.hpp"
+#include "storage/records.hpp"
 #include "storage/row_page.hpp"
 #include "storage/shard.hpp"
+#include "storage/transient_records.hpp"
 
 /// How tombstones go: by proof, never by age. A tombstone is needed as long as some replica may still hold what
 /// it has deleted without having seen the delete; once all have seen it no replica can bring it back.
@@ -39,6 +43,36 @@ causal::Seen confirmed_prefix(const causal::Seen& own, const causal::Seen& confi
 }
 
 }  // namespace
+
+Result<> Shard::load_reaped() {
+  const auto newest = load_sealed_record(*engine_, reaped_record);
+  if (!newest) return std::unexpected(newest.error());
+  const auto records = engine_->load_records();
+  if (!records) return std::unexpected(records.error());
+  ByteReader in(*newest);
+  ChangeTracker::Saved saved{.reaped_ms = in.varint(), .is_missing = newest->empty()};
+  saved.lacks_bounds = saved.reaped_ms != 0 && in.finished();
+  for (const auto& [name, sealed] : *records) {
+    if (!name.starts_with(reaped_dots_prefix)) continue;
+    PartitionId partition;
+    std::from_chars(name.data() + reaped_dots_prefix.size(), name.data() + name.size(), partition.value);
+    saved.bounds.emplace(partition, decode_reaped_dots(unseal_record(name, sealed).value_or(BytesView())));
+  }
+  std::vector<ChangeTracker::Partition> partitions;
+  for (PartitionId partition; partition.value < slots_.size(); ++partition.value)
+    partitions.push_back(tracked(partition));
+  changes_.on_loaded(saved, partitions);
+  return {};
+}
+
+Result<> Shard::save_reaped() {
+  while (const auto partition = changes_.take_unsaved_partition()) {
+    const std::string name = std::string(reaped_dots_prefix) + std::to_string(partition->value);
+    if (auto saved = save_sealed_record(*engine_, name, encode(changes_.reaped(*partition))); !saved) return saved;
+  }
+  if (!changes_.take_unsaved_time()) return {};
+  return save_sealed_record(*engine_, reaped_record, encode_reaped_record(changes_.reaped_ms()));
+}
 
 /// Reads the next spent rows after `position`, and advances it. Changes nothing, so it may run again.
 Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,

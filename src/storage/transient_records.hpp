@@ -14,7 +14,7 @@ inline constexpr const char* witnessed_votes_record = "atomic_witnessed";
 inline constexpr const char* ring_chain_record = "ring_chain";
 /// Followed by a partition's number (seen_snapshot.hpp).
 inline constexpr std::string_view seen_record_prefix = "storage.seen.";
-/// Likewise (reaped_records.hpp).
+/// Likewise (changes/reaped_dots.hpp).
 inline constexpr std::string_view reaped_dots_prefix = "storage.reaped_dots.";
 /// Followed by a page's place (spilled_retries.hpp).
 inline constexpr std::string_view spilled_retries_prefix = "storage.retries.";

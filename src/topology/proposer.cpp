@@ -132,7 +132,7 @@ bool Proposer::count(NodeId voter) {
 void Proposer::be_outbid(const wire::Ballot& by, Instant now, port::Outbox& out) {
   stage_ = Stage::outbid;
   round_ = std::max(round_, by.round);
-  arm(backoff(outbid_pause, outbid_pause_max, times_outbid_++, random_), now, out);
+  arm(with_jitter(backoff(outbid_pause, outbid_pause_max, times_outbid_++), random_), now, out);
 }
 
 void Proposer::on_timer(port::Ticket ticket, Instant now, port::Outbox& out) {

@@ -5,45 +5,16 @@
 namespace starling::wire {
 
 /// The message that answers a request: what a refusal of it has to be.
+ReadReply reply_type(const ReadRequest&);
+MergeReply reply_type(const MergeRequest&);
+MergeReply reply_type(const StandInRequest&);
+ScanReply reply_type(const ScanRequest&);
+RepairViews reply_type(const RepairMarks&);
+PullReply reply_type(const PullRequest&);
+SumsReply reply_type(const SumsRequest&);
+DigestsReply reply_type(const DigestsRequest&);
+LeftoverReply reply_type(const LeftoverOffer&);
 template <class Request>
-struct ReplyToTrait;
-template <>
-struct ReplyToTrait<ReadRequest> {
-  using Type = ReadReply;
-};
-template <>
-struct ReplyToTrait<MergeRequest> {
-  using Type = MergeReply;
-};
-template <>
-struct ReplyToTrait<StandInRequest> {
-  using Type = MergeReply;
-};
-template <>
-struct ReplyToTrait<ScanRequest> {
-  using Type = ScanReply;
-};
-template <>
-struct ReplyToTrait<RepairMarks> {
-  using Type = RepairViews;
-};
-template <>
-struct ReplyToTrait<PullRequest> {
-  using Type = PullReply;
-};
-template <>
-struct ReplyToTrait<SumsRequest> {
-  using Type = SumsReply;
-};
-template <>
-struct ReplyToTrait<DigestsRequest> {
-  using Type = DigestsReply;
-};
-template <>
-struct ReplyToTrait<LeftoverOffer> {
-  using Type = LeftoverReply;
-};
-template <class Request>
-using ReplyTo = typename ReplyToTrait<Request>::Type;
+using ReplyTo = decltype(reply_type(std::declval<Request>()));
 
 }  // namespace starling::wire

@@ -11,7 +11,7 @@
 #include "sites/commands/calls.hpp"
 #include "sites/commands/digest_walk.hpp"
 #include "sites/commands/wait.hpp"
-#include "sites/runner/ask_members.hpp"
+#include "sites/replicas/survey.hpp"
 
 namespace starling::sites {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "base/printable.hpp"
 #include "sites/homes/exchange.hpp"
-#include "sites/runner/ask_members.hpp"
+#include "sites/replicas/survey.hpp"
 
 namespace starling::sites::homes {
 

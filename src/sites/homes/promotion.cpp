@@ -13,7 +13,7 @@
 #include "base/printable.hpp"
 #include "sites/homes/exchange.hpp"
 #include "sites/homes/moves.hpp"
-#include "sites/runner/ask_members.hpp"
+#include "sites/replicas/survey.hpp"
 #include "wire/atomic_operation.hpp"
 
 namespace starling::sites::homes {

@@ -25,8 +25,6 @@ void Failures::add(Error error) {
   last = std::move(error);
 }
 
-Duration Failures::backoff(Duration first) const { return starling::backoff(first, 16 * first, count); }
-
 void Partition::on_surveyed(causal::Seen own, Instant now) {
   position.set_own(std::move(own));
   if (position.deferred().empty() || is_resyncing()) deferred_since_ = now;
@@ -36,7 +34,8 @@ void Partition::on_surveyed(causal::Seen own, Instant now) {
     expectation_ = {position.coming().without(position.deferred()), jobs.next(), now};
   } else if (jobs.has_any_before(expectation_.next_job)) {
     expectation_.since = now;
-  } else if (now >= expectation_.since + stuck_rows_.backoff(first_adoption_timeout)) {
+  } else if (now >=
+             expectation_.since + backoff(first_adoption_timeout, 16 * first_adoption_timeout, stuck_rows_.count)) {
     position.doubt();
     is_stuck_ = false;
     expectation_ = {};
@@ -71,7 +70,7 @@ void Partition::on_withheld(Instant now) {
 
 void Partition::back_off(Error error, Instant now) {
   if (now < retry_at) return;  // several pages have met one fault
-  retry_at = now + failures_.backoff(first_read_backoff);
+  retry_at = now + backoff(first_read_backoff, 16 * first_read_backoff, failures_.count);
   failures_.add(std::move(error));
 }
 

@@ -31,8 +31,6 @@ struct Failures {
   Error last{};
 
   void add(Error error);
-  /// Returns `first` doubled for each failure, up to sixteen times as much.
-  Duration backoff(Duration first) const;
 };
 
 /// A puller's state of one partition of one link. It is only in memory: a new puller starts from its replica's `seen`.

@@ -65,7 +65,8 @@ ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, con
 }  // namespace
 
 void ChangeTracker::on_loaded(const Saved& saved, std::span<const Partition> partitions) {
-  ensure(!has_readers(), "no cache outlasts the state that it describes");
+  item_changes_.clear();
+  changes_.clear();
   states_.clear();
   unsaved_.clear();
   saved_reaped_ms_ = reaped_ms_ = saved.reaped_ms;
@@ -85,8 +86,6 @@ std::optional<PartitionId> ChangeTracker::take_unsaved_partition() {
   ensure(reaped(entry.key()).covers(entry.mapped()), "no bound falls");
   return entry.key();
 }
-
-// --- Events ---
 
 void ChangeTracker::on_row_written(Partition partition, const ring::Key& key, const causal::Object& row,
                                    ClusterId origin, std::uint64_t now_ms) {
@@ -113,17 +112,6 @@ void ChangeTracker::on_value_lost(PartitionId partition, ring::KeyKind kind, cau
   drop_caches(partition);
 }
 
-void ChangeTracker::on_writes_lost(PartitionId partition, causal::Dot dot) {
-  const causal::VersionVector bound({dot});
-  raise(partition, {.items = bound, .registers = bound});
-  drop_caches(partition);
-}
-
-void ChangeTracker::on_page_pulled(Partition partition, const ReapedDots& of_sender) {
-  note_before_resync(partition, of_sender.resynced);
-  raise(partition.id, of_sender);
-}
-
 bool ChangeTracker::on_adopting_pull(Partition partition, const causal::Seen& pulled, bool is_linked,
                                      std::uint64_t unix_ms) {
   // This replica is the reader here, and has just taken over the sender's bounds.
@@ -145,18 +133,11 @@ void ChangeTracker::on_offer_received(Partition partition, const causal::Offer& 
 
 void ChangeTracker::on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site) {
   const causal::Seen gained = offer.seen.without(partition.seen);
-  raise(partition.id, ReapedDots::importing(gained.without(causal::dots_of_site(gained, site))));
+  for (const auto& [actor, dots] : gained.actors())
+    if (!causal::is_of_site(actor, site)) raise(partition.id, {.imported = causal::VersionVector({{actor, 1}})});
   if (!offer.compared) return;
-  note_before_resync(partition, gained.maxima());
-  raise(partition.id, {.resynced = gained.maxima()});
+  raise_resynced(partition, {.resynced = gained.maxima()});
   changes_.forget(partition.id);
-}
-
-void ChangeTracker::on_partition_reset(PartitionId partition) { drop_caches(partition); }
-
-void ChangeTracker::on_commit_failed() {
-  item_changes_.clear();
-  changes_.clear();
 }
 
 void ChangeTracker::raise(PartitionId partition, const ReapedDots& bounds) {
@@ -166,18 +147,17 @@ void ChangeTracker::raise(PartitionId partition, const ReapedDots& bounds) {
   present.join(bounds);
 }
 
-void ChangeTracker::note_before_resync(Partition partition, const causal::VersionVector& bound) {
+void ChangeTracker::raise_resynced(Partition partition, const ReapedDots& bounds) {
   const auto& [id, seen] = partition;
   const causal::VersionVector& resynced = reaped(id).resynced;
-  if (!resynced.covers(bound)) states_[id].before_resync.join(seen.without(seen.up_to(resynced)));
+  if (!resynced.covers(bounds.resynced)) states_[id].before_resync.join(seen.without(seen.up_to(resynced)));
+  raise(id, bounds);
 }
 
 void ChangeTracker::drop_caches(PartitionId partition) {
   ++states_[partition].item_generation;
   changes_.forget(partition);
 }
-
-// --- Questions ---
 
 bool ChangeTracker::may_lack_deletes(Partition partition, Reader reader, const causal::Seen& since) const {
   return !since.covers(partition.seen, bound_for(reader, reaped(partition.id)));
@@ -188,12 +168,6 @@ ChangeTracker::Arrival ChangeTracker::arrival_of(Partition partition, const caus
   const causal::Seen held = causal::with_aliases(values).intersection(partition.seen);
   if (!state_of(partition.id).before_resync.covers(held, reaped(partition.id).resynced)) return Arrival::skipped;
   return held.covers(values) ? Arrival::complete : Arrival::pending;
-}
-
-ItemChanges::Found ChangeTracker::find_items(Partition partition, const ring::ItemRange& range,
-                                             const ItemChanges::Wanted& wanted, std::size_t limit,
-                                             std::uint64_t now_ms) {
-  return item_changes_.find(range, wanted, limit, {partition.seen, state_of(partition.id).item_generation}, now_ms);
 }
 
 const ChangeTracker::State& ChangeTracker::state_of(PartitionId partition) const {

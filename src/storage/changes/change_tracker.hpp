@@ -32,7 +32,6 @@ namespace starling::storage {
 /// | on_merging           | of the key's kind    |                  | The sender may have reaped the tombstone that   |
 /// |                      |                      |                  | the merge drops. The caches still name it.      |
 /// | on_value_lost        | of the key's kind    | both             | No row and no cache names the key.              |
-/// | on_writes_lost       | items, registers     | both             | Likewise. Links bring only plain values back.   |
 /// | on_page_pulled       | all of the sender's  |                  | They belong to the dots that the pull adopts.   |
 /// | on_adopting_pull     |                      | each that misses | The dots may stand for deletes that no row has  |
 /// |                      |                      | a delete         | brought.                                        |
@@ -40,8 +39,8 @@ namespace starling::storage {
 /// | on_adopting_offer    | imported; after a    | ChangeCache,     | A resync has replaced the deletes by tombstones |
 /// |                      | resync also resynced | after a resync   | only for the values that were here.             |
 /// | on_partition_reset   |                      | both             | `seen` shrinks, so old dots can arrive again.   |
-/// | on_commit_failed     |                      | all partitions'  | The next writes get the same dots.              |
-/// | on_loaded            | all, or for_sites    |                  | A record is damaged, or older than the bounds.  |
+/// | on_loaded            | those of a damaged   | all partitions'  | After a failed commit, the next writes get the  |
+/// |                      | or older record      |                  | same dots. Older releases kept no bounds.       |
 ///
 /// No bound falls, not even when its partition is dropped. A bound that is too high only makes a reader start again.
 ///
@@ -77,15 +76,14 @@ class ChangeTracker {
   ChangeTracker(std::size_t change_bytes, std::size_t item_change_bytes)
       : changes_(change_bytes), item_changes_(item_change_bytes) {}
 
-  // --- The durable state (reaped_records.hpp) ---
-
+  /// The durable state.
   struct Saved {
     std::uint64_t reaped_ms{};
     std::map<PartitionId, Result<ReapedDots>> bounds{};  ///< an error for a damaged record
     bool is_missing{};                                   ///< only an older release has run here, and reaped nothing
     bool lacks_bounds{};                                 ///< an older release has reaped here
   };
-  /// Forgets all else. `partitions` must be all that the shard has.
+  /// Call it at the start, and after a failed commit. `partitions` must be all that the shard has.
   void on_loaded(const Saved& saved, std::span<const Partition> partitions);
   /// Returns a partition whose bounds have risen, which the caller must save in the current transaction.
   std::optional<PartitionId> take_unsaved_partition();
@@ -107,10 +105,8 @@ class ChangeTracker {
                                 const causal::Object& incoming, Source source);
   /// A value has gone without a tombstone. `seen` is about to gain `dot`, which stands for the delete.
   void on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot);
-  /// No replica has some writes that this site has made. `seen` is about to gain `dot`, which stands for their loss.
-  void on_writes_lost(PartitionId partition, causal::Dot dot);
   /// Call it before the page's rows are merged.
-  void on_page_pulled(Partition partition, const ReapedDots& of_sender);
+  void on_page_pulled(Partition partition, const ReapedDots& of_sender) { raise_resynced(partition, of_sender); }
   /// Call it before a pull's dots are adopted. Returns whether they may include deletes that no row has brought.
   /// `unix_ms` stands for the times of those.
   bool on_adopting_pull(Partition partition, const causal::Seen& pulled, bool is_linked, std::uint64_t unix_ms);
@@ -119,9 +115,7 @@ class ChangeTracker {
   /// `site` is this cluster.
   void on_adopting_offer(Partition partition, const causal::Offer& offer, ClusterId site);
   /// The partition has been dropped or recovered.
-  void on_partition_reset(PartitionId partition);
-  /// Call on_loaded() next.
-  void on_commit_failed();
+  void on_partition_reset(PartitionId partition) { drop_caches(partition); }
 
   // --- Questions ---
 
@@ -136,8 +130,6 @@ class ChangeTracker {
   /// As in WriteMemory.
   std::uint64_t reaped_ms() const { return reaped_ms_; }
 
-  // --- The caches ---
-
   /// Begins or continues to record these rows for ChangeSearch.
   void follow(Partition partition, ChangeCache::Rows rows, std::uint64_t now_ms) {
     changes_.follow({partition.id, rows}, partition.seen, now_ms);
@@ -145,7 +137,9 @@ class ChangeTracker {
   const ChangeCache& changes() const { return changes_; }
   /// These act as ItemChanges::find() and record().
   ItemChanges::Found find_items(Partition partition, const ring::ItemRange& range, const ItemChanges::Wanted& wanted,
-                                std::size_t limit, std::uint64_t now_ms);
+                                std::size_t limit, std::uint64_t now_ms) {
+    return item_changes_.find(range, wanted, limit, {partition.seen, state_of(partition.id).item_generation}, now_ms);
+  }
   void record_walk(ItemChanges::Walk walk, const std::map<causal::Dot, Bytes>& writes) {
     item_changes_.record(std::move(walk), writes);
   }
@@ -161,8 +155,8 @@ class ChangeTracker {
 
   const State& state_of(PartitionId partition) const;
   void raise(PartitionId partition, const ReapedDots& bounds);
-  /// Call it before raising ReapedDots::resynced to `bound`.
-  void note_before_resync(Partition partition, const causal::VersionVector& bound);
+  /// Like raise(), for bounds that may include ReapedDots::resynced.
+  void raise_resynced(Partition partition, const ReapedDots& bounds);
   void drop_caches(PartitionId partition);
 
   ChangeCache changes_;

@@ -22,12 +22,6 @@ ReapedDots ReapedDots::all_of(const causal::Seen& seen) {
   return {.items = all, .plain = all, .registers = all, .internal = all};
 }
 
-ReapedDots ReapedDots::importing(const causal::Seen& dots) {
-  ReapedDots entries;
-  for (const causal::Seen::Entry& entry : dots.actors()) entries.imported.advance({entry.first, 1});
-  return entries;
-}
-
 void ReapedDots::add_tombstone(ring::KeyKind kind, causal::Dot dot) {
   if (ring::is_item(kind)) items.advance(dot);
   if (ring::holds_plain_values(kind))

@@ -23,8 +23,6 @@ struct ReapedDots {
 
   /// Returns the bounds for a `seen` of which any tombstone may have been reaped.
   static ReapedDots all_of(const causal::Seen& seen);
-  /// Returns the entries for dots that are adopted from another site (causal::Offer::relayed).
-  static ReapedDots importing(const causal::Seen& dots);
   bool is_imported(ActorId actor) const { return imported[actor] != 0; }
 
   void add_tombstone(ring::KeyKind kind, causal::Dot dot);

@@ -16,10 +16,10 @@ TEST_CASE("a backoff doubles up to its bound, however many failures there are") 
   CHECK(backoff(0s, 1s, UINT32_MAX) == 0s);
 }
 
-TEST_CASE("a random backoff is spread over the upper half") {
+TEST_CASE("jitter spreads a pause over its upper half") {
   Random random(1);
   std::set<Duration> pauses;
-  for (int draw = 0; draw < 1000; ++draw) pauses.insert(backoff(50ms, 1s, 1, random));
+  for (int draw = 0; draw < 1000; ++draw) pauses.insert(with_jitter(100ms, random));
   CHECK(*pauses.begin() >= 50ms);
   CHECK(*pauses.begin() < 55ms);
   CHECK(*pauses.rbegin() > 95ms);
