@@ -76,6 +76,26 @@ struct SmallNode {
   std::optional<storage::Shard> shard;
 };
 
+TEST_CASE("a write that is refused for its last few bytes does not appear after a restart") {
+  const auto is_stored_with = [](std::uint64_t free_bytes, std::uint64_t value_bytes) {
+    SmallNode node;
+    node.mount.capacity = node.mount.files().bytes() + free_bytes;
+    const bool is_done = node.put(1, value_bytes).has_value();
+    node.mount.capacity = SmallNode::disk_bytes;
+    node.restart();
+    CHECK_MESSAGE(node.get(1).live() == is_done, value_bytes, " bytes, with ", free_bytes, " free");
+    return is_done;
+  };
+  for (std::uint64_t value_bytes = 100'000; value_bytes < 100'008; ++value_bytes) {
+    // The search ends with the most space that is too little.
+    std::uint64_t too_little = 0, enough = SmallNode::disk_bytes / 2;
+    while (too_little + 1 < enough) {
+      const std::uint64_t middle = (too_little + enough) / 2;
+      (is_stored_with(middle, value_bytes) ? enough : too_little) = middle;
+    }
+  }
+}
+
 TEST_CASE("no overwrite is refused with live data on 85 % of the disk, whether all keys are hot or one") {
   constexpr std::uint64_t keys = SmallNode::disk_bytes * 85 / 100 / SmallNode::value_bytes;
   for (const std::uint64_t hot : {keys, std::uint64_t{1}}) {

@@ -181,6 +181,10 @@ test('a repeat does not revive a value that former owners have deleted', kvsim,
 test('an operator replaces a member that has no name', kvsim, args: ['--all-options', '--seed', '1920000004269'],
   suite: ['scenarios', 'deep'], timeout: 300)
 
+# Only the padding of its frame has not fit on the disk.
+test('a refused put does not appear after a restart', kvsim, args: ['--all-options', '--seed', '1930000001795'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # The retry's read brings its first attempt, which removes a value and a touch at the retry's replica.
 test('a retry does not change the sibling of its first attempt', kvsim, args: ['--all-options', '--seed', '1910000000825'],
   suite: ['scenarios', 'deep'], timeout: 300)

@@ -145,6 +145,8 @@ Result<> Log::append(Bytes& frame) {
   const auto done = retry_with_space(frame.size(), [&] { return write(segment, segment.end, frame); });
   if (done) cache_.on_appended(newest(), segment.end, frame);
   frame.resize(size);
+  if (!done && done.error().code == ErrorCode::disk_full)
+    if (auto erased = erase_if_whole(segment, frame); !erased) return erased;
   if (!done) return done;
   // The end moves only after a complete write, so the next frame overwrites the remains of a failed one.
   bytes_ += end - segment.end;
@@ -153,6 +155,18 @@ Result<> Log::append(Bytes& frame) {
   segment.end = static_cast<std::uint32_t>(end);
   segment.file_bytes = std::max(segment.file_bytes, end);
   return {};
+}
+
+/// A refused frame may lack only its padding, or zeros that the file has anyway. Recovery would then replay it.
+Result<> Log::erase_if_whole(Segment& segment, BytesView frame) {
+  const auto file_bytes = segment.file->size();
+  if (file_bytes && *file_bytes < segment.end + frame.size()) return {};
+  Bytes stored(frame.size(), '\0');
+  auto done = file_bytes ? segment.file->read(segment.end, stored) : std::unexpected(file_bytes.error());
+  if (done && stored != frame) return {};
+  if (done) done = write(segment, segment.end, Bytes(frame_header_bytes, '\0'));
+  if (done) done = wait_for([&] { return segment.file->sync(); });
+  return done ? done : sound_ = fail(ErrorCode::storage_failed, done.error().message);
 }
 
 Result<> Log::prepare_memory() {

@@ -138,6 +138,7 @@ class Log {
   Result<std::unique_ptr<File>> create_file(Head& head);
   Result<bool> keep_free(std::uint32_t segment, std::uint64_t file_bytes);
   Result<> write(Segment& segment, std::uint64_t at, BytesView bytes);
+  Result<> erase_if_whole(Segment& segment, BytesView frame);
   void fill_ahead(Segment& segment, std::uint64_t end);
   Result<> write_evidence(Segment& segment);
   Result<> rewrite_tail();
