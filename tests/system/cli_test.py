@@ -142,6 +142,7 @@ class OneNode(harness.SystemTest):
         self.cli.text("mput", "-", stdin=lines.encode())
         self.assertEqual(self.cli.text("mget", "key7", "key8"), "key7\tvalue 7\nkey8\tvalue 8\n")
         self.assertEqual(self.cli.text("mget", "key7", "nothing", code=NOT_FOUND), "key7\tvalue 7\n")
+        self.cli.text("mget", "nothing", "k" * 70_000, code=ERROR)  # a failure outranks an absent key
         listed = self.cli.text("list").splitlines()
         self.assertEqual(sorted(listed), sorted(f"key{i}" for i in range(500)))
         self.assertEqual(sorted(self.cli.text("list", "--prefix", "key12", "--values").splitlines())[0], "key12\tvalue 12")

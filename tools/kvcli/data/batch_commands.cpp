@@ -54,9 +54,15 @@ Read<std::vector<Row>> rows_of_stdin(std::size_t columns, const LineFormat& save
   return rows;
 }
 
-/// The first that is not ok speaks for all.
+/// The first of the gravest speaks for all. A script must not miss a failure, least of all one that may have applied.
 void note(ExitCode& all, ExitCode one) {
-  if (all == ExitCode::ok) all = one;
+  const auto gravity = [](ExitCode code) {
+    using enum ExitCode;
+    if (code == ok) return 0;
+    if (code == not_found || code == siblings) return 1;
+    return code == unavailable || code == timed_out || code == in_doubt ? 3 : 2;
+  };
+  if (gravity(one) > gravity(all)) all = one;
 }
 
 ExitCode show_one(Format format, const std::string& key, const api::Holding& reading, bool other_kind) {
