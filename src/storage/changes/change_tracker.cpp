@@ -70,7 +70,7 @@ void ChangeTracker::on_loaded(const Saved& saved, std::span<const Partition> par
   states_.clear();
   unsaved_.clear();
   saved_reaped_ms_ = reaped_ms_ = saved.reaped_ms;
-  if (saved.is_missing || saved.lacks_bounds) saved_reaped_ms_.reset();
+  if ((saved.is_missing && !partitions.empty()) || saved.lacks_bounds) saved_reaped_ms_.reset();
   for (const auto& [id, bounds] : saved.bounds) states_[id].reaped = bounds.value_or(ReapedDots());
   for (const auto& [id, seen] : partitions) {
     const bool is_damaged = saved.bounds.contains(id) && !saved.bounds.at(id);
