@@ -45,8 +45,7 @@ Keepalive::Verdict Keepalive::poll(Instant now, std::int64_t sent, std::int64_t 
   silence_ += elapsed;
   busy_for_ -= std::min(busy_for_, elapsed);
   if (asked_)
-    return answers_ && silence_ >= silent_after && !planted(Bug::silent_link_kept) ? Verdict::give_up
-                                                                                         : Verdict::none;
+    return answers_ && silence_ >= silent_after && !planted(Bug::silent_link_kept) ? Verdict::give_up : Verdict::none;
   // Ping a new peer at once, so that the timeout applies as early as possible.
   if (answers_ && (!in_use() || silence_ < ping_after)) return Verdict::none;
   on_ping(sent);
