@@ -88,7 +88,7 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
   Coverage coverage;
   PathCounts paths;
   std::set<FaultKind> kinds;
-  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     const TrialResult result = run_trial({.seed = seed, .sites = true});
     for (const auto& [path, count] : result.paths) paths[path] += count;
     coverage.add(result.coverage);
