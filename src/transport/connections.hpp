@@ -28,7 +28,7 @@ namespace starling::transport {
 ///
 /// After simultaneous dials, both ends keep the connection from the smaller id and drain the other.
 ///
-/// A connection that is no longer allowed, or is plain although both ends have the key, is retired: both ends queue
+/// A connection that is not allowed, or is plain although both ends have the key, is retired: both ends queue
 /// their messages, the connection drains, and the end that began dials again. No message is lost or reordered, so the
 /// node is not told of a disconnection.
 class Connections final : private ConnectionOwner {

@@ -28,7 +28,7 @@ namespace starling::storage {
 /// | Event                | Bounds that rise     | Caches dropped   | Why                                             |
 /// |----------------------|----------------------|------------------|-------------------------------------------------|
 /// | on_row_written       |                      |                  | Both caches record the new dots.                |
-/// | on_tombstones_reaped | of the keys' kinds   |                  | A walk no longer finds these deletes.           |
+/// | on_tombstones_reaped | of the keys' kinds   |                  | A walk cannot find a delete that has no row.    |
 /// | on_merging           | of the key's kind    |                  | The sender may have reaped the tombstone that   |
 /// |                      |                      |                  | the merge drops. The caches still name it.      |
 /// | on_value_lost        | of the key's kind    | both             | No row and no cache names the key.              |
