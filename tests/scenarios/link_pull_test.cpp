@@ -301,6 +301,33 @@ TEST_CASE("a feed and a watch lose a deleted value that they have got from its o
   CHECK(std::get<port::Failure>(second).error.code == ErrorCode::position_expired);
 }
 
+TEST_CASE("a feed has the deletes of a resync once they have crossed, although the puller had missed their values") {
+  for (HostIndex missed = 0; missed < 3; ++missed) {
+    CAPTURE(missed);
+    PullScene scene(1);
+    World& sink = scene.world(1);
+    const HostIndex holder = (missed + 1) % 3, down = (missed + 2) % 3;
+    REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+    sink.host(missed).kill();
+    scene.fill(0, 2, 10);
+    REQUIRE(scene.wait({0, 1}));
+    Verdict verdict;
+    FeedReader reader(sink, 1, verdict);
+    for (int polls = 0; !reader.poll(holder); ++polls) REQUIRE(polls < 10);
+    REQUIRE(reader.copy.size() == 2);
+    scene.change(0, ring::SitesChange::Kind::pause, 1);
+    scene.delete_and_reap(0, scene.named(0));
+    sink.host(down).kill();
+    scene.change(0, ring::SitesChange::Kind::resume, 1);
+    sink.host(missed).start();
+    REQUIRE(scene.wait({0, 1}));
+    REQUIRE(scene.noticed(1, port::NoticeKind::link_resynced) > 0);
+    for (int polls = 0; !reader.poll(holder); ++polls) REQUIRE(polls < 10);
+    CHECK(reader.copy.size() == 1);
+    CHECK(reader.restarts == "");
+  }
+}
+
 TEST_CASE("a feed that reads during a long resync keeps its position") {
   PullScene scene(1);
   scene.link_all();

@@ -94,8 +94,7 @@ void Checkpoints::chase(Partition& partition, std::vector<wire::PartitionRows>& 
   if (overdue == nullptr || partition.behind_since) return;
   if (const causal::Seen dots = overdue->dots.without(partition.position.deferred());
       partition.position.own().covers(dots)) {
-    // Other replicas here have missed rows. An offer that they cannot meet makes them fetch those.
-    offers.push_back({.partition = partition.id, .offer = {{.required = dots, .seen = dots}}});
+    offers.push_back(demand_for(partition.id, dots));  // other replicas here have missed rows
   } else if (!failure_ && !partition.position.expects(overdue->dots) && now >= partition.skipped_at + target_timeout) {
     partition.skip_replica(now);  // it has missed writes
   }

@@ -32,7 +32,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
   void await_rows() {
     if (partition_->is_released) return finish();
     if (partition_->jobs.has_any_before(job_)) return runner_.after(earlier_jobs_poll, bind(&ResyncEnd::await_rows));
-    runner_.store<storage::SurveyAnswer>(storage::Survey{{partition_->id}}, bind(&ResyncEnd::on_surveyed));
+    channel_->local().survey({partition_->id}, bind(&ResyncEnd::on_replicas_surveyed));
   }
 
  private:
@@ -41,12 +41,20 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
     return std::bind_front(step, shared_from_this());
   }
 
+  /// The puller must also have the absent values of the other replicas. Only a tombstone tells a feed of their delete.
+  void on_replicas_surveyed(const std::vector<Surveyed>& surveyed) {
+    if (surveyed.empty()) return retry({ErrorCode::unavailable, "a partition lacks a majority at this site"});
+    needed_ = surveyed.front().by_any.intersection(absent_);
+    needed_.join(offer_.required);
+    runner_.store<storage::SurveyAnswer>(storage::Survey{{partition_->id}}, bind(&ResyncEnd::on_surveyed));
+  }
+
   void on_surveyed(const Result<storage::SurveyAnswer>& answer) {
     if (!answer) return retry(answer.error());
-    if (!answer->partitions.at(0).seen.covers(offer_.required))
-      return retry({ErrorCode::unavailable, "some rows of a resync have not arrived"});
     compared_to_ = {};
-    runner_.admit(comparison_work, bind(&ResyncEnd::compare));
+    if (answer->partitions.at(0).seen.covers(needed_)) return runner_.admit(comparison_work, bind(&ResyncEnd::compare));
+    channel_->local().apply({}, {demand_for(partition_->id, needed_)}, [](const auto&) {});
+    retry({ErrorCode::unavailable, "some rows of a resync have not arrived"});
   }
 
   void compare(const Result<>& admitted) {
@@ -102,6 +110,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
   std::uint64_t job_;
   causal::Offer offer_;
   causal::Seen absent_;
+  causal::Seen needed_;  ///< before the comparison can begin
   ring::Key compared_to_;
   int attempts_{};
 };

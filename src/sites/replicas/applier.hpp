@@ -18,6 +18,11 @@ struct FailedPartition {
 /// Returns the size of the rows' keys and objects.
 std::uint64_t bytes_of(const std::vector<wire::Row>& rows);
 
+/// Returns an offer that adds nothing. A replica that cannot meet it fetches the rows with these dots.
+inline wire::PartitionRows demand_for(PartitionId partition, const causal::Seen& dots) {
+  return {.partition = partition, .offer = {{.required = dots, .seen = dots}}};
+}
+
 /// Hands the rows and offers of a link to the replicas at its sink.
 ///
 /// It keeps no hints. A replica that misses rows cannot meet the next offer, and then fetches them from the puller.
