@@ -2,6 +2,7 @@
 
 #include "backup/partition_file.hpp"
 #include "base/hash.hpp"
+#include "causal/parts.hpp"
 
 namespace starling::backup {
 namespace {
@@ -15,7 +16,7 @@ SavedDots saved_dots(const Chain& chain, std::uint32_t partition) {
   for (const auto& [directory, metadata] : chain) {
     (void)read_partition(directory, metadata, partition, [&](const Record& record, Location) {
       if (is_item(record) && ++items > items_max) return true;
-      if (is_client_key(record)) dots.add(record.key, join_parts(record.states).value_or(causal::Object()));
+      if (is_client_key(record)) dots.add(record.key, causal::join_parts(record.states).value_or(causal::Object()));
       return true;
     });
   }
@@ -36,7 +37,7 @@ Outcome<bool> partition_collides(const Environment& environment, const Chain& ch
     const auto page = pages.wait();
     if (!page) return std::unexpected(page.error());
     for (const Record& record : page->items) {
-      const auto state = join_parts(record.states);
+      const auto state = causal::join_parts(record.states);
       if (!state || state->siblings.empty()) continue;
       if (!saved) saved = saved_dots(chain, partition);
       if (saved->collides(record.key, *state)) return true;

@@ -93,4 +93,14 @@ std::vector<Bytes> encode_in_parts(Object object) {
   return encoded;
 }
 
+Result<Object> join_parts(const std::vector<Bytes>& parts) {
+  Object state;
+  for (const Bytes& encoded : parts) {
+    auto part = decode_filled_object(encoded);
+    if (!part) return part;
+    join_into(state, *std::move(part));
+  }
+  return state;
+}
+
 }  // namespace starling::causal

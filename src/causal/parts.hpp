@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/error.hpp"
 #include "causal/object.hpp"
 
 /// Splits objects that are too large for one peer message. Compressed values count with their original size.
@@ -39,5 +40,7 @@ class Parts {
 
 /// Encodes an object as parts of about 8 MiB, at least one. Joined in this order they give the object.
 std::vector<Bytes> encode_in_parts(Object object);
+/// Undoes that. Fails with `malformed` if a part does not decode.
+Result<Object> join_parts(const std::vector<Bytes>& parts);
 
 }  // namespace starling::causal

@@ -6,6 +6,7 @@
 #include "sites/commands/add.hpp"
 #include "sites/commands/verify.hpp"
 #include "sites/commands/wait.hpp"
+#include "sites/homes/promotion.hpp"
 #include "sites/pull/links.hpp"
 #include "sites/source_requests.hpp"
 
@@ -60,8 +61,9 @@ void Sites::on_client(port::ClientToken client, const port::LinkVerifyRequest& r
                                      [&](const auto& then) { verify_link(state_->local.runner(), request, then); });
 }
 
-void Sites::on_client(port::ClientToken client, port::PromoteRequest request) {
-  state_->run<port::PromoteReply>(client, [&](const auto& then) { state_->homes.promote(std::move(request), then); });
+void Sites::on_client(port::ClientToken client, const port::PromoteRequest& request) {
+  state_->run<port::PromoteReply>(client,
+                                  [&](const auto& then) { homes::promote(state_->local.runner(), request, then); });
 }
 
 void Sites::on_stop() {

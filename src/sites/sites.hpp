@@ -23,7 +23,7 @@ class Sites {
   void on_client(port::ClientToken client, port::LinkAddRequest request);
   void on_client(port::ClientToken client, const port::LinkWaitRequest& request);
   void on_client(port::ClientToken client, const port::LinkVerifyRequest& request);
-  void on_client(port::ClientToken client, port::PromoteRequest request);
+  void on_client(port::ClientToken client, const port::PromoteRequest& request);
   /// Stops the links, and ends the commands that are under way.
   void on_stop();
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "causal/parts.hpp"
 #include "format/key.hpp"
 
 namespace starling::backup {
@@ -58,7 +59,7 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
       if (compresses(record)) compress_atomic(record);
       if (!record.states.empty()) page_.items.push_back(std::move(record));
     } else if (is_client_key(record)) {
-      for (const large::Manifest& value : manifests_of(join_parts(record.states).value_or(causal::Object()))) {
+      for (const large::Manifest& value : manifests_of(causal::join_parts(record.states).value_or(causal::Object()))) {
         Progress& progress = progress_[value.upload];
         progress.compress = compresses(record);
         if (progress.failures >= read_failures_max)

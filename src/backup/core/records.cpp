@@ -5,6 +5,7 @@
 
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
+#include "causal/parts.hpp"
 #include "causal/visibility.hpp"
 #include "format/backup_formats.hpp"
 #include "format/large/chunks.hpp"
@@ -32,22 +33,11 @@ std::size_t size_of(const Record& record) {
   return bytes;
 }
 
-api::Result<causal::Object> join_parts(const std::vector<Bytes>& parts) {
-  causal::Object state;
-  for (const Bytes& encoded : parts) {
-    auto part = causal::decode_filled_object(encoded);
-    if (!part) return api::Error{api::ErrorCode::malformed, {}, "invalid state of a key: " + part.error().message};
-    state = causal::join(std::move(state), *std::move(part));
-  }
-  return state;
-}
-
 api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts) {
-  auto state = join_parts(parts);
-  if (!state) return state;
-  if (const auto valid = causal::decompress_values(*state); !valid)
-    return api::Error{api::ErrorCode::malformed, {}, "invalid state of a key: " + valid.error().message};
-  return state;
+  auto state = causal::join_parts(parts);
+  const auto valid = state ? causal::decompress_values(*state) : std::unexpected(state.error());
+  if (!valid) return api::Error{api::ErrorCode::malformed, {}, "invalid state of a key: " + valid.error().message};
+  return *std::move(state);
 }
 
 bool has_compressed_value(const Record& record, bool atomic) {

@@ -25,9 +25,8 @@ Bytes stored_name(const ClientNames& names);
 /// Returns the bytes of the key and its state.
 std::size_t size_of(const Record& record);
 
-/// Joins the parts of a state. Fails with `malformed` if one does not decode.
-api::Result<causal::Object> join_parts(const std::vector<Bytes>& parts);
-/// Does the same, and decompresses the values. A restore handles only originals, so that any cluster can take them.
+/// Joins the parts of a state, and decompresses the values. A restore handles only originals, so that any cluster can
+/// take them.
 api::Result<causal::Object> decode_state(const std::vector<Bytes>& parts);
 /// Returns whether a record of a plain or atomic key has a compressed value.
 bool has_compressed_value(const Record& record, bool atomic);

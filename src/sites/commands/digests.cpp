@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "causal/compressed.hpp"
+#include "causal/parts.hpp"
 #include "causal/visibility.hpp"
 #include "sites/commands/calls.hpp"
-#include "sites/pull/stored_state.hpp"
 
 namespace starling::sites {
 namespace {
@@ -29,7 +29,7 @@ Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const Clu
   const ring::KeyKind kind = ring::classify(item.key);
   if (ring::is_register(kind) && !item.states.empty()) return digest_of_register(item, time);
   if (!ring::holds_plain_values(kind)) return wire::RowDigest{};
-  const auto state = state_of(item);
+  const auto state = causal::join_parts(item.states);
   if (!state) return std::unexpected(state.error());
   wire::RowDigest digest;
   for (const auto& [index, deadline] : causal::visible(*state, time.earliest.unix_ms, /*latest_bucket=*/false)) {

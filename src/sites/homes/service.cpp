@@ -5,7 +5,6 @@
 #include "sites/homes/copier.hpp"
 #include "sites/homes/exchange.hpp"
 #include "sites/homes/first_homes.hpp"
-#include "sites/homes/promotion.hpp"
 
 namespace starling::sites::homes {
 
@@ -44,10 +43,6 @@ std::optional<Error> Service::problem(ClusterId source) const {
 
 void Service::resync(ClusterId source, PartitionId partition) {
   if (Copier* copier = find(source)) copier->resync(partition);
-}
-
-void Service::promote(port::PromoteRequest request, Callback<port::PromoteReply> then) {
-  homes::promote(runner_, std::move(request), std::move(then));
 }
 
 Copier* Service::find(ClusterId source) const {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/random.hpp"
-#include "port/promotion.hpp"
 #include "ring/homes.hpp"
 #include "sites/homes/source.hpp"
 #include "sites/local/local_site.hpp"
@@ -31,8 +30,6 @@ class Service {
   std::optional<Error> problem(ClusterId source) const;
   /// Compares the partition with `source` again and repairs its copies, if this node is its puller.
   void resync(ClusterId source, PartitionId partition);
-
-  void promote(port::PromoteRequest request, Callback<port::PromoteReply> then);
 
  private:
   Copier* find(ClusterId source) const;

@@ -9,7 +9,6 @@
 #include "causal/codec.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
-#include "sites/pull/stored_state.hpp"
 
 namespace starling::sites {
 namespace {
@@ -91,7 +90,7 @@ void LargeRows::start_waiting() {
 void LargeRows::on_own_state(Active row, const Result<port::BackupReply>& reply) {
   if (!reply) return finish(row, std::unexpected(reply.error()));
   if (row->partition->is_released || !row->channel->is_open()) return finish(row, {});
-  const auto own = state_of(reply->items.at(0));
+  const auto own = causal::join_parts(reply->items.at(0).states);
   if (!own) return finish(row, std::unexpected(own.error()));
   if (replaces_any(*own, row->joined)) row->joined = causal::join(std::move(row->joined), *own);
 
