@@ -26,8 +26,7 @@ constexpr std::uint64_t batch_steps_max = 2'000'000;
 // The replies of programs in their receipts. Every write of a key stores all its receipts again, so only short replies
 // and the newest long ones are kept whole. Of the others there is a hash.
 constexpr std::size_t short_reply_bytes_max = 64;
-constexpr std::size_t long_replies_bytes_max = std::size_t{16} * 1024;            ///< of one key together
-constexpr std::size_t unapplied_value_bytes_max = wire::atomic_queued_bytes_max;  ///< as a lock's holder has
+constexpr std::size_t long_replies_bytes_max = std::size_t{16} * 1024;  ///< of one key together
 constexpr const char* reply_not_kept_message = "its reply was too long to be kept for a retry";
 constexpr char whole_mark = 'r';
 constexpr char hash_mark = 'h';
@@ -222,40 +221,41 @@ Result<wire::AtomicResult> repeat(const Register& state, const Job& job, const R
   return result;
 }
 
+/// Returns what the answer to a write that was not applied says about the key, apart from its version.
+Bytes encode_found(const Operation& operation, const wire::AtomicResult& result) {
+  if (operation.has_program()) return result.value;
+  ByteWriter out(varint_bytes_max + 1 + result.value.size());
+  out.varint(result.expires);
+  out.byte(static_cast<std::uint8_t>(result.type));
+  if (operation.kind != Operation::Kind::add) out.bytes(result.value);  // its refusal does not show the value
+  return std::move(out).take();
+}
+
 /// An answer must end its write. If a retry is not applied, an earlier attempt may still be on its way, and find the
-/// key changed. So the retry leaves a receipt all the same. It holds the answer, except for a long value.
+/// key changed. So the retry leaves a receipt all the same, which holds the answer like that of a program.
 void record_unapplied(Register& state, Job& job, const wire::AtomicResult& result) {
-  Receipt receipt{.fingerprint = unapplied_fingerprint(job.fingerprint),
-                  .version = result.version,
-                  .session = job.operation.session,
-                  .sequence = job.operation.sequence};
-  if (job.operation.has_program()) {
-    receipt.reply = store_replies(state.receipts, result.value);
-  } else if (result.value.size() <= unapplied_value_bytes_max && result.type == ValueType::string) {
-    ByteWriter out(varint_bytes_max + result.value.size());
-    out.varint(result.expires);
-    out.bytes(result.value);
-    receipt.reply = std::move(out).take();
-  }
-  state.receipts.add(std::move(receipt));
+  state.receipts.add({.fingerprint = unapplied_fingerprint(job.fingerprint),
+                      .version = result.version,
+                      .reply = store_replies(state.receipts, encode_found(job.operation, result)),
+                      .session = job.operation.session,
+                      .sequence = job.operation.sequence});
   job.is_in_state = true;  // the receipt decides later attempts, so this one can no longer be refused
 }
 
 Result<wire::AtomicResult> repeat_unapplied(const Register& state, const Job& job, const Receipt& receipt,
                                             const ClusterTime& time) {
   wire::AtomicResult result = result_of(state, job.operation, nullptr, time);
-  if (job.operation.has_program()) {
-    auto replies = recall_replies(receipt, {});
-    if (!replies) return fail(ErrorCode::in_doubt, reply_not_kept_message);
-    result.value = *std::move(replies);
-    return result;
+  const bool is_program = job.operation.has_program();
+  if (!is_program && (result.version == receipt.version || !changes(state, job.operation))) return result;
+  const auto found = recall_replies(receipt, {});
+  if (!found) return fail(ErrorCode::in_doubt, reply_not_kept_message);
+  ByteReader in(*found);
+  if (!is_program) {
+    result = {.version = receipt.version, .expires = in.varint(), .now_ms = result.now_ms};
+    result.type = static_cast<ValueType>(in.byte());
+    result.ttl_ms = time.time_left(result.expires);
   }
-  if (result.version == receipt.version || !changes(state, job.operation)) return result;
-  if (receipt.reply.empty()) return fail(ErrorCode::in_doubt, reply_not_kept_message);
-  ByteReader in(receipt.reply);
-  result = {.version = receipt.version, .expires = in.varint(), .now_ms = result.now_ms};
   result.value = in.rest();
-  result.ttl_ms = time.time_left(result.expires);
   return result;
 }
 

@@ -4,6 +4,7 @@
 #include "../../support/paxos_world.hpp"
 #include "atomic/ceiling.hpp"
 #include "atomic/register.hpp"
+#include "redis/encoding/collection.hpp"
 #include "sim/mutants.hpp"
 
 namespace starling::atomic::test {
@@ -223,6 +224,32 @@ TEST_CASE_FIXTURE(PaxosWorld, "a retry is in doubt once the receipt that it was 
   const Outcome& outcome = ask(a, retry);
   run_for(5s);
   CHECK(fails_with(outcome, ErrorCode::in_doubt));
+}
+
+TEST_CASE_FIXTURE(PaxosWorld, "a retry that was not applied gets the same answer after the key is deleted") {
+  auto found = put(Bytes(1000, 'x'));
+  auto retry = put("mine");
+  retry.if_version = 0;
+  SUBCASE("a put if absent") {}
+  SUBCASE("one that has found a Redis hash") {
+    found.type = ValueType::hash;
+    found.value = redis::make_collection(found.type, {"field", "value"}).value();
+  }
+  SUBCASE("an addition that has found a long value") {
+    found.value.resize(20'000, 'x');
+    retry = increment();
+  }
+  const std::uint64_t version = ask(a, found).value().version;
+  retry.request_id = 7;
+  retry.retry_age_ms = 0;
+  REQUIRE_FALSE(ask(a, retry).value().applied);
+  ask(a, removal());
+  const Outcome& again = ask(a, retry);
+  REQUIRE(again);
+  CHECK_FALSE(again.value().applied);
+  CHECK((again.value().version == version && again.value().type == found.type));
+  CHECK((retry.kind == Kind::add || again.value().value == found.value));
+  CHECK_FALSE(ask(a).value().found());
 }
 
 TEST_CASE_FIXTURE(PaxosWorld, "full disks refuse writes, and still read and delete") {
