@@ -98,20 +98,22 @@ struct Promoted {
 /// client's timeout.
 class Links {
  public:
-  /// `timeout` applies to add(), set(), verify() and promote(), which ask the other site. Its default outlasts the
-  /// node's own attempts to reach that site, so that the node's more precise error arrives.
+  /// `timeout` applies to add(), set(), resume(), verify() and promote(), which ask the other site. Its default
+  /// outlasts the node's own attempts to reach that site, so that the node's more precise error arrives.
   explicit Links(Client& client, std::optional<std::chrono::milliseconds> timeout = {})
       : client_(client), site_timeout_(timeout.value_or(std::chrono::seconds(65))) {}
 
   /// Begins to pull from `source`. If both sites have atomic keys in one bucket, `home` must name the site that keeps
-  /// them: `name`, or "here".
-  Result<LinkAdded> add(std::string_view name, const LinkSource& source, std::string_view home = {});
+  /// them: `name`, or "here". Without `force`, add() and resume() fail if the link would delete or replace a site's own
+  /// data.
+  Result<LinkAdded> add(std::string_view name, const LinkSource& source, std::string_view home = {},
+                        bool force = false);
   /// Changes a link's addresses or login. An empty member stays as it is.
   Result<LinkAdded> set(std::string_view name, const LinkSource& source);
 
   /// These act on both directions, unless `direction` is "from" or "to".
   Result<PolicyReport> suspend(std::string_view name, std::string_view direction = {});
-  Result<PolicyReport> resume(std::string_view name, std::string_view direction = {});
+  Result<PolicyReport> resume(std::string_view name, std::string_view direction = {}, bool force = false);
   Result<PolicyReport> remove(std::string_view name, std::string_view direction = {});
 
   /// Waits a few seconds for the writes before the first call to cross, in both directions. Repeat it with the returned

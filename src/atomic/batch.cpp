@@ -112,6 +112,10 @@ Result<> check_unapplied(const Register& state, const Job& job, const BatchConte
   if (!job.is_retry() || planted(Bug::forgotten_retry_applied)) return {};
   if (state.value && operation.if_version == state.version) return {};  // it would have changed the version
   if (!view.time.latest) return fail(ErrorCode::not_ready, unknown_time().message);
+  // The forgotten times are then those of the home. The receipt of the last copy stays for the whole window.
+  if (operation.kind == Operation::Kind::copy && !operation.receipts.empty() &&
+      job.age_ms(view.now) < retry_window_ms / 2)
+    return {};
   const Receipts::List& list = operation.session != 0 ? state.receipts.sessions : state.receipts.others;
   const auto age_of = [&](std::uint64_t date_ms) {
     return view.time.ago(corrected(date_ms, view.time, context.set_back_ms));
@@ -262,6 +266,11 @@ Result<wire::AtomicResult> repeat_unapplied(const Register& state, const Job& jo
 Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& context) {
   const Operation& operation = job.operation;
   const port::View& view = context.view;
+  if (state.value && view.time.has_passed(state.expires) && !is_write(operation)) {  // see is_copy()
+    Register shown = state;
+    expire(shown, view.time, 0);
+    return run_job(shown, job, context);
+  }
   // At most once: a write with a receipt repeats its reply, and one without runs only after check_unapplied().
   const Receipt* earlier = find_receipt(state, job, context.promises);
   job.is_in_state = earlier != nullptr;
@@ -287,6 +296,11 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& cont
   return result;
 }
 
+void expire_at_home(Register& state, const BatchContext& context) {
+  if (state.value && context.view.time.has_passed(state.expires) && !is_copy(context.key, context.view.ring))
+    expire(state, context.view.time, version_min(context));
+}
+
 /// Brings the top of a row to the present, before any job runs.
 void update(Register& state, Ballot ballot, const BatchContext& context) {
   const port::View& view = context.view;
@@ -295,7 +309,7 @@ void update(Register& state, Ballot ballot, const BatchContext& context) {
   if (view.ring.policy().allows(ring::Feature::receipts)) state.retiring.reset();
   // A former home must not pass a lock on.
   if (!state.queue.empty() && !is_at_home(context.key, view.ring)) state.queue.clear();
-  expire(state, view.time, version_min(context));
+  expire_at_home(state, context);
 }
 
 }  // namespace
@@ -313,7 +327,7 @@ bool is_outdated(const Register& state, const ClusterTime& time) {
 }
 
 bool may_change(const Register& state, Batch& batch, BatchContext& context) {
-  if (is_outdated(state, context.view.time)) return true;
+  if (is_outdated(state, context.view.time) && !(state.value && is_copy(context.key, context.view.ring))) return true;
   std::uint64_t steps = 0;
   return std::ranges::any_of(batch, [&](Job& job) {
     if (!is_write(job.operation) || find_receipt(state, job, context.promises) != nullptr) return false;
@@ -341,7 +355,7 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& conte
     const std::uint64_t version_before = state.version;
     job.result = run_job(state, job, context);
     steps += job.steps;
-    expire(state, view.time, version_min(context));
+    expire_at_home(state, context);
     ensure(state.version >= version_before || job.operation.kind == Operation::Kind::copy,
            "a key's version only grows at its home");
   }

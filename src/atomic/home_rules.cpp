@@ -11,27 +11,42 @@
 
 namespace starling::atomic {
 
+namespace {
+
+std::string keys_of_bucket(const ring::Key& key) {
+  return key.bucket().empty() ? "the atomic keys of the default bucket"
+                              : fmt::format("the atomic keys of bucket '{}'", printable(key.bucket()));
+}
+
+}  // namespace
+
+bool is_copy(const ring::Key& key, const ring::Ring& ring) {
+  const ring::Homes& homes = ring.policy().sites.homes;
+  return homes.is_shared() && homes.of(key.bucket()).is_elsewhere(ring.cluster()) && !planted(Bug::copy_expires_itself);
+}
+
 bool home_allows(const ring::Key& key, const Operation& operation, const ring::Ring& ring) {
   if (operation.kind != Operation::Kind::copy)
     return !is_write(operation) || is_at_home(key, ring) || planted(Bug::copy_site_writes);
   const ring::Home& home = ring.policy().sites.homes.of(key.bucket());
-  return home.site && home.site != ring.cluster() && home.stamp() == operation.home;
+  return home.is_elsewhere(ring.cluster()) && home.stamp() == operation.home;
 }
 
 Error not_home(const ring::Key& key, const ring::Ring& ring) {
   const ring::Sites& sites = ring.policy().sites;
   const ClusterId site = sites.homes.of(key.bucket()).site;
-  const std::string keys = key.bucket().empty()
-                               ? "the atomic keys of the default bucket"
-                               : fmt::format("the atomic keys of bucket '{}'", printable(key.bucket()));
+  const std::string keys = keys_of_bucket(key);
   if (is_at_home(key, ring)) return {ErrorCode::not_home, keys + " have their home here, and take no copies"};
-  if (site == ring.cluster())
-    return {ErrorCode::not_home, keys +
-                                     " are moving to another site: write there in a moment. If the move was "
-                                     "interrupted, run 'kvcli link promote' at the site that shall be their home"};
+  if (site == ring.cluster()) return home_is_moving(key);
   return {ErrorCode::not_home,
           fmt::format("{} have their home at site {}: write there, or move the home here with 'kvcli link promote'",
                       keys, sites.name_of(site))};
+}
+
+Error home_is_moving(const ring::Key& key) {
+  return {ErrorCode::not_home, keys_of_bucket(key) +
+                                   " are moving to another site: write there in a moment. A move that is interrupted "
+                                   "finishes or is undone within a minute"};
 }
 
 std::uint64_t version_above_former_homes(const ring::Key& key, const ring::Ring& ring, const ClusterTime& time) {

@@ -18,10 +18,16 @@ inline bool is_at_home(const ring::Key& key, const ring::Ring& ring) {
   return !homes.is_shared() || homes.of(key.bucket()).is_open_at(ring.cluster());
 }
 
+/// Returns whether the key's home is another site. A copy is hidden from its deadline on, but only its home removes it:
+/// the clocks here may be wrong.
+bool is_copy(const ring::Key& key, const ring::Ring& ring);
+
 /// Returns whether the homes let this site run the operation.
 bool home_allows(const ring::Key& key, const Operation& operation, const ring::Ring& ring);
 /// Returns the refusal of an operation that they do not allow.
 Error not_home(const ring::Key& key, const ring::Ring& ring);
+/// Returns the refusal of a write at a home that is being moved.
+Error home_is_moving(const ring::Key& key);
 
 /// Returns a version that exceeds those of the key's former homes, or 0 if it has had none.
 std::uint64_t version_above_former_homes(const ring::Key& key, const ring::Ring& ring, const ClusterTime& time);

@@ -109,6 +109,11 @@ void remove_value(Register& state, const ClusterTime& time, std::uint64_t versio
 /// Gives the register its home's state. The receipt dates the copy, also of a key that was absent already.
 Receipt store_copy(Register& state, const Operation& copy) {
   ensure(state.queue.empty(), "values wait only at their home");
+  // A write that is retried here after a promotion must find its receipt, and a discarded write must not.
+  if (auto receipts = format::decode_receipts(copy.receipts); receipts && !planted(Bug::receipts_not_copied)) {
+    state.receipts.sessions = state.receipts.others = {};
+    state.receipts.merge(*std::move(receipts));
+  }
   if (copy.removes()) {
     state.value.reset();
     state.type = {};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "atomic/home_rules.hpp"
 #include "atomic/operations.hpp"
 #include "base/ensure.hpp"
 #include "flow/control.hpp"
@@ -23,6 +24,8 @@ constexpr Duration failover_delay = 250ms;
 constexpr Duration admission_wait = 1s;
 /// Added to the age that a client reports, for the time that its retry was in transit.
 constexpr Duration transit_allowance = 1s;
+/// Outlasts the wait for a member that hangs, and the change of the ring that follows.
+constexpr Duration drain_time = 4s;
 constexpr const char* no_answer = "a replica that had the request has stopped answering";
 
 std::size_t size_of(const port::AtomicRequest& request) { return bytes_of(request.key, request.operation); }
@@ -94,6 +97,7 @@ Result<> check_request(const port::AtomicRequest& request, const ring::Policy& p
 
 void Router::on_client(port::ClientToken client, port::AtomicRequest&& request, Step& step) {
   auto admitted = check_request(request, step.view.ring.policy());
+  if (admitted && drain_ && is_drained(request, step.view)) admitted = std::unexpected(home_is_moving(request.key));
   if (admitted) admitted = budget_.take(size_of(request), step.out);
   if (!admitted) return step.out.answer(client, port::Failure{std::move(admitted.error()), {}});
   const Instant deadline = step.view.now + *request.timeout;
@@ -104,6 +108,20 @@ void Router::on_client(port::ClientToken client, port::AtomicRequest&& request, 
                      std::ranges::count(step.view.ring.preference_list(step.partition_of(request.key)), step.self) > 0;
   const wire::RequestId id = step.next_request();
   forward(routes_.emplace(id, id, client, std::move(request), deadline, lacks_id, peeks), step);
+}
+
+bool Router::is_drained(const port::AtomicRequest& request, const port::View& view) const {
+  if (view.now >= drain_->until || !is_write(request.operation)) return false;
+  const ring::Home& stopped = drain_->stopped.of(request.key.bucket());
+  return stopped.moving && stopped.site == view.ring.cluster() &&
+         stopped.stamp() == view.ring.policy().sites.homes.of(request.key.bucket()).stamp();
+}
+
+bool Router::drain(ring::Homes stopped, const port::View& view) {
+  drain_ = {std::move(stopped), view.now + drain_time};
+  bool is_idle = true;
+  routes_.for_each([&](const Route& route) { is_idle &= !is_drained(route.request, view); });
+  return is_idle;
 }
 
 void Router::assign_session(Operation& operation) {

@@ -31,6 +31,8 @@ class Router {
   void on_message(NodeId from, wire::AtomicOutcome&& outcome, Step& step);
   void on_peer_lost(NodeId peer, Step& step);
   void poll(Step& step);
+  /// See Service.
+  bool drain(ring::Homes stopped, const port::View& view);
 
   std::size_t in_flight() const { return routes_.size(); }
 
@@ -63,6 +65,12 @@ class Router {
     std::uint64_t sequence{};
   };
 
+  struct Drain {
+    ring::Homes stopped;
+    Instant until;
+  };
+
+  bool is_drained(const port::AtomicRequest& request, const port::View& view) const;
   void assign_session(wire::AtomicOperation& operation);
   void send_attempt(const Route& route, Step& step);
   void run_here(const ring::Key& key, Job&& job, port::EarlierRead earlier, Step& step);
@@ -81,6 +89,7 @@ class Router {
   Proposer& proposer_;
   Random random_;
   Budget budget_;
+  std::optional<Drain> drain_;
   std::vector<Session> idle_sessions_;
   std::vector<std::pair<ring::Key, port::ClientReply>> reads_;
   IdTable<wire::RequestId, Route> routes_;

@@ -183,6 +183,10 @@ void Service::on_peer_lost(NodeId peer, const port::View& view, port::Outbox& ou
   });
 }
 
+bool Service::drain(ring::Homes stopped, const port::View& view) {
+  return roles_->router.drain(std::move(stopped), view);
+}
+
 void Service::on_rows_lost() { roles_->proposer.on_rows_lost(); }
 
 void Service::on_stop(const port::View& view, port::Outbox& out) {

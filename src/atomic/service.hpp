@@ -43,6 +43,9 @@ class Service {
   void on_rows_lost();
   /// Ends all watches. No client request may follow.
   void on_stop(const port::View& view, port::Outbox& out);
+  /// For the next seconds, refuses new writes to the buckets that these homes stop. Returns whether all earlier ones
+  /// have been answered, so that the stop leaves none in doubt.
+  bool drain(ring::Homes stopped, const port::View& view);
   /// Does the background work. To be called about once a second.
   void poll(const port::View& view, port::Outbox& out);
 

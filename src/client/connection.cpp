@@ -182,6 +182,10 @@ std::size_t Connection::consume(BytesView bytes) {
       on_broken("the other side does not speak the client protocol: " + end.error().message);
       return used;
     }
+    if (scan_.declared_bytes() > answer_limit_) {
+      on_broken("its answer is longer than the " + std::to_string(answer_limit_) + " bytes that were expected at most");
+      return used;
+    }
     if (!*end) return used;
     scan_.restart();
     if (!deliver(bytes.substr(used, **end))) return used;

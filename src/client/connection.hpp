@@ -54,6 +54,8 @@ class Connection final : private Flushable, private Resolver::Receiver {
   /// Queues a reading of the clock, which leaves with the next request.
   void send_clock(std::uint64_t connected_ms);
   void close();
+  /// Breaks the connection as soon as an answer declares a greater length.
+  void limit_answers(std::size_t bytes) { answer_limit_ = bytes; }
   /// The cluster key that the node has proved; empty if none.
   std::string_view fingerprint() const { return session_ ? session_->fingerprint() : std::string_view(); }
   /// It waits for a name server.
@@ -95,6 +97,7 @@ class Connection final : private Flushable, private Resolver::Receiver {
   bool looking_up_{};
   Connecting* connecting_{};
   wire::MsgpackScan scan_;
+  std::size_t answer_limit_ = SIZE_MAX;
   Bytes partial_;  ///< the beginning of an answer that has not come whole
   Bytes out_;
   std::optional<Tls> tls_;

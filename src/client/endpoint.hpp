@@ -71,6 +71,8 @@ class Endpoint final : private Connection::Listener {
   /// Sets the time for connecting, the TLS handshake and the hello together.
   void set_connect_timeout(Duration timeout) { connect_timeout_ = timeout; }
 
+  void limit_answers(std::size_t bytes) { connection_.limit_answers(bytes); }
+
   /// Connects if it is time to; asks a node that owes answers and is silent if it is there, and gives it up in the end.
   void tick(Instant now);
   void send(std::uint32_t msgid, const Request& request);

@@ -4,11 +4,12 @@
 
 namespace starling::api {
 
-Result<LinkAdded> Links::add(std::string_view name, const LinkSource& source, std::string_view home) {
+Result<LinkAdded> Links::add(std::string_view name, const LinkSource& source, std::string_view home, bool force) {
   auto call = client_.impl_->begin(protocol::method("link.add"), client::Parameters{name, std::span(source.addresses)},
                                    site_timeout_);
   call->request.add(protocol::site_login, source.login_text);
   call->request.add(protocol::first_home, home);
+  call->request.add(protocol::force_link, force);
   return client_.impl_->run<LinkAdded>(std::move(call));
 }
 
@@ -29,8 +30,11 @@ Result<PolicyReport> Links::suspend(std::string_view name, std::string_view dire
   return change("link.suspend", name, direction);
 }
 
-Result<PolicyReport> Links::resume(std::string_view name, std::string_view direction) {
-  return change("link.resume", name, direction);
+Result<PolicyReport> Links::resume(std::string_view name, std::string_view direction, bool force) {
+  auto call = client_.impl_->new_call(protocol::method("link.resume"), {name}, {}, site_timeout_);
+  call->request.add(protocol::link_direction, direction);
+  call->request.add(protocol::force_link, force);
+  return client_.impl_->run<PolicyReport>(std::move(call));
 }
 
 Result<PolicyReport> Links::remove(std::string_view name, std::string_view direction) {

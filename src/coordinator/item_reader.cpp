@@ -44,6 +44,7 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
     const Disputes::Options options{.partition = scan.partition,
                                     .order = round().order(),
                                     .names_only = scan.names_only,
+                                    .receipts = wants_receipts_,
                                     .until = budget_.half_time};
     disputes_.emplace(std::move(pages), answered(), options, step);
     return on_part_done(step);

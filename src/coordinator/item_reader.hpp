@@ -32,6 +32,7 @@ class ItemReader : public PageReader {
   void add_unshared(const causal::Object& row, std::vector<causal::Dot>& dots) const;
 
   PageBudget budget_;
+  bool wants_receipts_{};
 
  private:
   /// Begins the round for the next page, or for the same one again.

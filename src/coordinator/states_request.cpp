@@ -26,6 +26,13 @@ Result<port::KeyState> show_state(storage::ScannedRow row, bool names_only, cons
                         .has_conflict = has_conflict};
 }
 
+/// Without a state, any write up to now may lack its receipt.
+Bytes receipts_in(const causal::Object& row, const ClusterTime& time) {
+  const auto state = atomic::top_of(row);
+  if (state && atomic::top_sibling(row) != nullptr) return encode(state->receipts);
+  return encode(format::Receipts{.since_ms = time.latest ? time.latest->unix_ms : format::undated});
+}
+
 std::uint64_t highest_version(const storage::ScanAnswer& page) {
   std::uint64_t highest = 0;
   for (const auto& [key, row] : page.rows)
@@ -72,8 +79,10 @@ Progress StatesRequest::on_items(storage::ScanAnswer joined, Step& step) {
     for (const causal::Sibling& sibling : row.object.siblings)
       if (sibling.dot.n != 0) reply.dots.push_back(sibling.dot);  // that of a disputed row has none
     add_unshared(row.object, reply.unsettled);
+    Bytes receipts = wants_receipts_ && ring::is_register(key.kind) ? receipts_in(row.object, step.view.time) : Bytes();
     auto state = show_state(std::move(row), request_->names_only, step);
     if (!state) return give_up(std::move(state.error()), step);
+    state->receipts = std::move(receipts);
     reply.states.push_back(*std::move(state));
   }
   step.out.answer(client_, std::move(reply));

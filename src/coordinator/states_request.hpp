@@ -10,7 +10,9 @@ namespace starling::coordinator {
 class StatesRequest final : public ItemReader {
  public:
   StatesRequest(port::ClientToken client, port::StatesRequest request, const Step& step)
-      : ItemReader({QuorumLevel::Kind::quorum}, 0, step), client_(client), request_(std::move(request)) {}
+      : ItemReader({QuorumLevel::Kind::quorum}, 0, step), client_(client), request_(std::move(request)) {
+    wants_receipts_ = request_->receipts;
+  }
 
  private:
   Progress read_next(Step& step) override;

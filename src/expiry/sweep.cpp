@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "atomic/home_rules.hpp"
 #include "causal/visibility.hpp"
 #include "expiry/delivery_bound.hpp"
 #include "port/rest.hpp"
@@ -26,7 +27,11 @@ constexpr Duration help_period_max = 1min;
 constexpr std::uint64_t link_wait_ms = 10'000;
 
 bool waits_for_link(const storage::ExpiredRow& row, const port::View& view) {
-  return causal::next_expiry(row.object) > delivery_bound(view, row.key);
+  if (!ring::is_register(row.key.kind))
+    return causal::next_expiry(row.object) > delivery_bound(view, row.key, &row.object);
+  if (!atomic::is_copy(row.key, view.ring)) return false;
+  const auto state = atomic::top_of(row.object);
+  return state && state->value;
 }
 
 bool reaches_majority_of(const ring::Key& key, const port::View& view) {

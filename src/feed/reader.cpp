@@ -19,7 +19,7 @@ constexpr Duration read_time = 800ms;
 constexpr Duration ring_retry = 20ms;
 
 std::size_t size_of(const port::KeyState& state) {
-  std::size_t bytes = state.key.bytes.size() + state.context.size();
+  std::size_t bytes = state.key.bytes.size() + state.context.size() + state.receipts.size();
   for (const Bytes& value : state.values) bytes += value.size();
   return bytes;
 }
@@ -125,6 +125,7 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
       port::StatesRequest request = unread_[i].pass->states_request(unread_[i].page);
       request.bytes_max = static_cast<std::uint32_t>(bytes_left_ / pages);
       request.names_only = options_.names_only;
+      request.receipts = options_.receipts;
       runner_.request<port::StatesReply>(std::move(request),
                                          [self = shared_from_this(), i, pages](Result<port::StatesReply> read) {
                                            self->unread_[i].read = std::move(read);

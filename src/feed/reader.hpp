@@ -22,6 +22,7 @@ struct ReadOptions {
   wire::ChangeFilter filter{};
   Start start{};
   bool names_only{};
+  bool receipts{};
   std::uint32_t changes_max = 1000;
   std::uint32_t bytes_max = 4 * 1024 * 1024;  ///< the last partition that is read may exceed it
 };

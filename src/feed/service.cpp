@@ -82,10 +82,10 @@ struct Service::Poll {
 Service::Service(sites::LocalSite& local, const Secret& secret, std::function<std::uint64_t()> highest_round)
     : local_(local), secret_(secret) {
   serve_names(local_, std::move(highest_round));
-  local_.serve_sites<wire::SiteChanges>(
-      [this](const sites::Caller&, wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply) {
-        on_site(std::move(request), reply);
-      });
+  local_.serve_sites<wire::SiteChanges>([this](const sites::Caller& caller, wire::SiteChanges request,
+                                               const sites::Callback<wire::SiteChangesReply>& reply) {
+    on_site(caller.site, std::move(request), reply);
+  });
 }
 
 Result<> Service::admit() const {
@@ -161,9 +161,9 @@ void Service::on_client(port::ClientToken client, port::FeedRequest request) {
   start(std::move(poll), pause_for(*position, now));
 }
 
-void Service::on_site(wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply) {
+void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply) {
   if (auto admitted = admit(); !admitted) return reply(std::unexpected(admitted.error()));
-  Poll poll{{.filter = request.filter}, runner_.now() + std::min(request.wait, poll_timeout)};
+  Poll poll{{.filter = request.filter, .receipts = true}, runner_.now() + std::min(request.wait, poll_timeout)};
   if (request.bytes_max != 0) poll.options.bytes_max = std::min(request.bytes_max, poll.options.bytes_max);
   std::vector<bool> is_named(runner_.ring().partitions());
   for (const auto& [partition, bytes] : request.partitions) {
@@ -174,9 +174,11 @@ void Service::on_site(wire::SiteChanges request, const sites::Callback<wire::Sit
     poll.partitions.emplace_back(partition, position ? position->partitions.front() : WatchPosition{});
     if (!position) poll.partitions.back().error = expired("its position is of another cluster");
   }
-  poll.reply = [this, reply, request = std::move(request)](Result<Batch> batch) {
+  poll.reply = [this, site, reply, request = std::move(request)](Result<Batch> batch) {
     if (!batch) return reply(std::unexpected(batch.error()));
-    reply(reply_to_site(*std::move(batch), request));
+    wire::SiteChangesReply news = reply_to_site(*std::move(batch), request);
+    news.has_kept_deletes = !local_.progress().was_suspended(site);
+    reply(std::move(news));
   };
   start(std::move(poll), {});
 }
@@ -196,7 +198,7 @@ wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChang
       if (news.position == request.partitions[i].position) news.position.clear();
       for (port::KeyState& state : pass.changes)
         news.changes.push_back({std::move(state.key.bytes), state.deleted, std::move(state.values),
-                                std::move(state.deadlines), state.version, state.type});
+                                std::move(state.deadlines), state.version, state.type, std::move(state.receipts)});
     }
     if (news.behind || !news.position.empty() || !news.changes.empty()) reply.partitions.push_back(std::move(news));
   }

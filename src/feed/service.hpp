@@ -37,7 +37,7 @@ class Service {
   Result<Position> position_of(const port::FeedRequest& request) const;
   Bytes scope_of(BytesView bucket) const;
   Bytes scope_of(PartitionId partition) const;
-  void on_site(wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply);
+  void on_site(ClusterId site, wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply);
   wire::SiteChangesReply reply_to_site(Batch batch, const wire::SiteChanges& request) const;
 
   /// Reads after `delay`, and again after each write, until there is something to tell or the poll's time is up.

@@ -152,7 +152,7 @@ struct Cluster {
 
   sites::LocalSite local_site{{boot.node, boot.nonce}, recovering.partitions(), reaches};
   feed::Service change_feed{local_site, record.secret, [this] { return atomic.highest_round(); }};
-  sites::Sites sites{local_site, boot.nonce};
+  sites::Sites sites{local_site, boot.nonce, std::bind_front(&atomic::Service::drain, &atomic)};
 
   admin::TokenUses token_uses{boot, tickets};
   admin::PolicyAge policy_age{roster, votes, actor_check, clock, config.users_stale_after, started};

@@ -46,6 +46,7 @@ struct InquiryDispatch {
   void operator()(port::FeedRequest&& request) { run_in(&Cluster::change_feed, std::move(request)); }
   void operator()(port::SiteRequest&& request);
   void operator()(port::LinkAddRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
+  void operator()(port::LinkResumeRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
   void operator()(port::LinkWaitRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
   void operator()(port::LinkVerifyRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
   void operator()(port::PromoteRequest&& request) { run_in(&Cluster::sites, std::move(request)); }

@@ -127,6 +127,15 @@ const ring::Policy& Node::policy() const {
   return ring != nullptr ? ring->policy() : none;
 }
 
+ClusterId Node::cluster_id() const {
+  const ring::Ring* ring = rooms_->stored_ring();
+  return ring != nullptr ? ring->cluster() : ClusterId();
+}
+
+std::string Node::policy_author_since(Epoch epoch) const {
+  return rooms_->cluster ? rooms_->cluster->policy_requests.author_since(epoch) : std::string();
+}
+
 Epoch Node::epoch() const {
   const ring::Ring* ring = rooms_->stored_ring();
   return ring != nullptr ? ring->epoch() : Epoch{};

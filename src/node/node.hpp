@@ -56,6 +56,10 @@ class Node {
   const ring::Policy& policy() const;
   /// Returns that ring's epoch, or zero. The policy changes only when it does, so a driver compares it after steps.
   Epoch epoch() const;
+  /// Returns that ring's cluster, or zero.
+  ClusterId cluster_id() const;
+  /// Returns who has asked this node for a change of the policy that is later than `epoch`, or nothing.
+  std::string policy_author_since(Epoch epoch) const;
   /// Returns that ring's number of partitions, or zero.
   std::uint32_t partitions() const;
   /// Fails with `not_ready` while that policy is too old to serve its users (admin::PolicyAge).

@@ -39,6 +39,7 @@ struct KeyState {
   std::uint64_t version{};
   ValueType type{};
   bool has_conflict{};  ///< it stores several values, so the rule of its bucket decides which of them show
+  Bytes receipts{};     ///< of a register, if they were asked for
 };
 
 struct FeedReply {
@@ -54,6 +55,7 @@ struct StatesRequest {
   ring::Key after{};             ///< unless empty, precedes the keys; no row up to it counts towards `bytes_max`
   std::uint32_t bytes_max{};
   bool names_only{};
+  bool receipts{};
 };
 
 struct StatesReply {

@@ -144,7 +144,7 @@ struct ClientRequest
                    BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest, TouchRequest,
                    AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest,
                    ItemWatchRequest, SiteRequest, FeedRequest, StatesRequest, LinkAddRequest, LinkWaitRequest,
-                   LinkVerifyRequest, PromoteRequest> {
+                   LinkVerifyRequest, PromoteRequest, LinkResumeRequest> {
   using variant::variant;
   ClientRequest();
   ClientRequest(const ClientRequest&);

@@ -22,6 +22,7 @@ struct LinkAddRequest {
   std::string home{};
   /// Changes the endpoint of an existing link instead, once the same cluster answers there. Empty parts stay.
   bool update{};
+  bool force{};  ///< adds the link although it would delete or replace this site's data
   std::optional<ring::Requester> requester{};
 };
 struct LinkAddReply {
@@ -29,6 +30,16 @@ struct LinkAddReply {
   std::string consumer{};  ///< this cluster's name there
   bool changed{};
   std::vector<std::string> warnings{};
+};
+
+/// Ends a pause, unless that would delete or replace values at the site that has written them. Answered by a
+/// PolicyReply.
+struct LinkResumeRequest {
+  std::string name;
+  ring::SitesChange::Scope scope{};
+  bool force{};  ///< compares nothing
+  std::optional<Duration> timeout{};
+  std::optional<ring::Requester> requester{};
 };
 
 /// Waits until the writes that were done before the first request have crossed, in each direction that is linked.
@@ -45,6 +56,7 @@ struct LinkWaitReply {
     std::uint32_t partitions{};
     std::uint64_t bytes{};
     std::string problem{};
+    Bytes key{};  ///< as in LinkStatus
   };
   std::vector<Pending> pending;  ///< empty: all have crossed
   Bytes cursor{};                ///< empty if nothing is pending

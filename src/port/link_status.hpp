@@ -31,7 +31,11 @@ struct LinkStatus {
   std::uint32_t partitions_behind{};  ///< that are catching up or resyncing
   std::uint32_t partitions_unreported{};
   std::string problem{};
+  Bytes key{};  ///< that the problem is about. The gateway names it to those who may read it
   std::set<Bytes> differing_buckets{};
+  std::string silent_nodes{};  ///< the members that the source does not answer, while it answers others
+  std::int64_t skew_ms{};      ///< these two as in wire::LinkReport
+  bool has_discarded{};
   wire::LinkReport own{};  ///< this node's share, for its metrics
 
   bool is_consumer() const { return direction != Direction::from; }

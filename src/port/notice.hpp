@@ -84,6 +84,9 @@ enum class NoticeKind : std::uint8_t {
   link_chunks_copied,
   atomic_copied,
   copies_compared,
+  writes_discarded,
+  move_undone,
+  resumed_unchecked,
   // node
   node_ready,
   recovering,

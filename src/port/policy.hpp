@@ -18,6 +18,7 @@ struct PolicyRequest {
   ring::PolicyChange change;
   std::optional<Duration> timeout{};
   std::optional<ring::Requester> requester{};
+  std::string author{};  ///< for the audit log, if another site has caused the change
 };
 struct PolicyReply {
   Epoch epoch;                         ///< of a ring that has the change

@@ -30,6 +30,7 @@ struct SiteRoute {
   SiteEndpoint endpoint;
   Duration wait{};   ///< how long the other site may wait before it begins to answer
   bool elsewhere{};  ///< the node that answered last may be cut off from its cluster: prefer another from now on
+  std::size_t answer_bytes_max = UINT32_MAX;  ///< a longer answer is not read, and fails the call
 };
 
 struct SiteRequest {

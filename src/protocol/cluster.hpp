@@ -1,6 +1,7 @@
 #pragma once
 
 #include "protocol/backup.hpp"
+#include "protocol/plain.hpp"
 
 /// The methods about connections, nodes and the ring.
 namespace starling::protocol {
@@ -146,6 +147,9 @@ inline constexpr Method cluster_methods[]{
   {.name = "node.ready", .since = "0.2.0", .permission = Permission::none, .effect = Effect::reads,
    .target = Target::node, .help = "Check that the node serves",
    .routes = {{{"GET", "HEAD"}, "/readyz", Format::probe}}, .rpc = false},
+  {.name = "node.home", .since = "0.7.0", .permission = Permission::none, .effect = Effect::reads,
+   .target = Target::node, .help = "Check that the node serves, and that its site is the home of a bucket",
+   .options = {&bucket}, .routes = {{{"GET", "HEAD"}, "/homez", Format::probe}}, .rpc = false},
   {.name = "node.metrics", .since = "0.2.0", .permission = Permission::monitor, .effect = Effect::reads,
    .target = Target::node, .help = "Read the metrics for Prometheus",
    .routes = {{{"GET", "HEAD"}, "/metrics", Format::metrics}}, .rpc = false},

@@ -53,7 +53,7 @@ bool Homes::has_home_at(ClusterId site) const {
   return others.site == site || std::ranges::any_of(buckets, [&](const auto& one) { return one.second.site == site; });
 }
 
-std::uint64_t Homes::longest_lead_ms() const { return highest_counts(*this).failovers * lead_per_failover_ms; }
+std::uint64_t Homes::failovers() const { return highest_counts(*this).failovers; }
 
 Home Homes::handover_to(ClusterId site) const {
   const Home highest = highest_counts(*this);
@@ -73,7 +73,7 @@ Homes merged(const Homes& a, const Homes& b) {
 }
 
 Homes detached(const Homes& homes, ClusterId self) {
-  const auto is_elsewhere = [self](const Home& home) { return home.site && home.site != self; };
+  const auto is_elsewhere = [self](const Home& home) { return home.is_elsewhere(self); };
   const bool takes_over =
       is_elsewhere(homes.others) || std::ranges::any_of(homes.buckets | std::views::values, is_elsewhere);
   const bool is_unchanged = homes.others.is_open_at(self) && homes.buckets.empty();

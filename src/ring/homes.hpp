@@ -33,6 +33,7 @@ struct Home {
 
   /// Returns whether the cluster `self` takes writes.
   bool is_open_at(ClusterId self) const { return site == ClusterId() || (site == self && !moving); }
+  bool is_elsewhere(ClusterId self) const { return site != ClusterId() && site != self; }
   /// Returns a hash of everything but `moving`.
   std::uint64_t stamp() const;
   friend bool operator==(const Home&, const Home&) = default;
@@ -56,8 +57,9 @@ struct Homes {
   /// Returns whether these homes were agreed with another site.
   bool is_shared() const { return others.site != ClusterId(); }
   bool has_home_at(ClusterId site) const;
-  /// Returns the lead of the bucket with the most failovers.
-  std::uint64_t longest_lead_ms() const;
+  /// Returns the most failovers of any bucket, and the lead that they give it.
+  std::uint64_t failovers() const;
+  std::uint64_t longest_lead_ms() const { return failovers() * lead_per_failover_ms; }
   /// These return a claim that is greater than all present ones.
   Home handover_to(ClusterId site) const;
   Home failover_to(ClusterId site, std::uint64_t now_ms = 0) const;

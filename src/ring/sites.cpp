@@ -32,9 +32,22 @@ Result<> unknown_link(std::string_view name) {
   return fail(ErrorCode::not_found, fmt::format("there is no such link with '{}'; 'kvcli link list' shows them", name));
 }
 
-Result<> set_homes(Sites& sites, const HomesChange& change) {
-  auto homes = ring::apply(sites.homes, change);
+/// Returns whether a bucket goes to another site although `self` has not stopped writing it.
+bool is_deposed(const Homes& before, const Homes& after, ClusterId self) {
+  const auto is_taken = [self](const Home& old, const Home& next) { return old.is_open_at(self) && next.site != self; };
+  const auto has_lost = [&](const auto& entry) { return is_taken(before.of(entry.first), after.of(entry.first)); };
+  return is_taken(before.others, after.others) || std::ranges::any_of(before.buckets, has_lost) ||
+         std::ranges::any_of(after.buckets, has_lost);
+}
+
+Result<> set_homes(Sites& sites, const SitesChange& change, ClusterId self) {
+  auto homes = ring::apply(sites.homes, change.homes);
   if (!homes) return std::unexpected(std::move(homes.error()));
+  const bool was_home = is_deposed(sites.homes, *homes, self);
+  const std::uint64_t failovers = homes->failovers() - sites.homes.failovers();
+  // The time of the last of several failovers says nothing about the first.
+  if (change.failover && sites.homes.is_shared() && (was_home || failovers > 0))
+    sites.failover = {failovers > 1 ? 0 : change.failover->crossed_ms, change.failover->noticed_ms, was_home};
   sites.homes = *std::move(homes);
   return {};
 }
@@ -48,7 +61,7 @@ Result<> set_endpoint(Sites& sites, const SitesChange& change) {
   return {};
 }
 
-Result<> add_link(Sites& sites, const SitesChange& change) {
+Result<> add_link(Sites& sites, const SitesChange& change, ClusterId self) {
   Link* link = entry_with(sites.links, &Link::cluster, change.cluster);
   if (link != nullptr && link->name != change.name)
     return fail(ErrorCode::invalid,
@@ -63,7 +76,7 @@ Result<> add_link(Sites& sites, const SitesChange& change) {
   link->members = change.members;
   if (Consumer* consumer = entry_with(sites.consumers, &Consumer::cluster, change.cluster))
     consumer->name = change.name;
-  return set_homes(sites, change.homes);
+  return set_homes(sites, change, self);
 }
 
 std::string name_for_sink(const Sites& sites, const SitesChange& change) {
@@ -108,17 +121,26 @@ Result<> set_suspension(Sites& sites, const SitesChange& change) {
   return found ? Result<>() : unknown_link(change.name);
 }
 
-Result<> edit_sites(Sites& sites, const SitesChange& change) {
+Result<> set_closed(Sites& sites, const SitesChange& change) {
+  Consumer* consumer = entry_with(sites.consumers, &Consumer::name, change.name);
+  if (consumer == nullptr) return unknown_link(change.name);
+  consumer->closed = change.kind == SitesChange::Kind::close;
+  return {};
+}
+
+Result<> edit_sites(Sites& sites, const SitesChange& change, ClusterId self) {
   using Kind = SitesChange::Kind;
   switch (change.kind) {
-    case Kind::add_link: return add_link(sites, change);
+    case Kind::add_link: return add_link(sites, change, self);
     case Kind::set_endpoint: return set_endpoint(sites, change);
     case Kind::add_consumer: return add_consumer(sites, change);
-    case Kind::set_homes: return set_homes(sites, change.homes);
+    case Kind::set_homes: return set_homes(sites, change, self);
     case Kind::pause:
     case Kind::resume:
     case Kind::suspend:
     case Kind::lift: return set_suspension(sites, change);
+    case Kind::close:
+    case Kind::open: return set_closed(sites, change);
     case Kind::remove: break;
   }
   const Consumer* named = sites.find_consumer(change.name);
@@ -176,11 +198,13 @@ Result<Sites> apply(Sites sites, const SitesChange& change, ClusterId self) {
   ensure(self != ClusterId(), "a change of the sites needs the cluster's id");
   if (change.cluster == self)
     return fail(ErrorCode::invalid, "a cluster cannot be linked to itself: give an address of the other site");
-  if (auto edited = edit_sites(sites, change); !edited) return std::unexpected(std::move(edited.error()));
+  if (auto edited = edit_sites(sites, change, self); !edited) return std::unexpected(std::move(edited.error()));
   std::ranges::sort(sites.links, {}, &Link::name);
   std::ranges::sort(sites.consumers, {}, &Consumer::name);
   // `link add` sets the homes before it adds the first link, with a conditional change.
   if (!sites.has_other_site() && !change.homes.expected) sites.homes = detached(sites.homes, self);
+  if (!sites.homes.is_shared()) sites.failover = {};
+  for (Consumer& consumer : sites.consumers) consumer.closed &= consumer.suspended;
   if (auto valid = check_sites(sites); !valid) return std::unexpected(std::move(valid.error()));
   return sites;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,9 +27,9 @@ struct Link {
   ClusterId cluster{};
   std::vector<std::string> addresses{};  ///< client addresses, as HOST:PORT
   std::string login{};                   ///< the text of a login file; empty for an open cluster. Never show it
-  bool suspended{};                      ///< expiry does not wait for it
-  bool paused{};                         ///< suspended by an operator: it does not pull until it is resumed
-  std::vector<std::string> members{};    ///< the addresses that its members advertise, for when `addresses` fail
+  bool suspended{};  ///< expiry waits for it only where a touch is possible (expiry/delivery_bound.hpp)
+  bool paused{};     ///< suspended by an operator: it does not pull until it is resumed
+  std::vector<std::string> members{};  ///< the addresses that its members advertise, for when `addresses` fail
   friend bool operator==(const Link&, const Link&) = default;
 };
 
@@ -39,9 +40,21 @@ struct Consumer {
   std::string user{};   ///< who acts as this consumer; empty: everybody with the permission
   bool suspended{};     ///< tombstones do not wait for it
   bool paused{};        ///< suspended by an operator: it is not served until it is resumed
+  bool closed{};        ///< a suspended site that has fallen silent: it is served only after a change of the policy
 
   bool is_site() const { return cluster != ClusterId(); }
+  bool is_served() const { return !paused && !closed; }
   friend bool operator==(const Consumer&, const Consumer&) = default;
+};
+
+/// The last forced promotion that has reached this site. The atomic writes that the site took or copied between the
+/// two times may be missing at the new home.
+struct Failover {
+  std::uint64_t crossed_ms{};  ///< the new home had all earlier writes of the former one; 0: unknown
+  std::uint64_t noticed_ms{};  ///< this site had heard of it by then; 0 at the new home
+  bool was_home{};             ///< this site has lost a home by it
+
+  friend bool operator==(const Failover&, const Failover&) = default;
 };
 
 /// A link and a consumer have the same name if and only if they are the same cluster.
@@ -49,6 +62,7 @@ struct Sites {
   std::vector<Link> links{};          ///< sorted by name
   std::vector<Consumer> consumers{};  ///< likewise
   Homes homes{};
+  Failover failover{};
 
   /// Returns whether there is neither a link nor a consumer.
   bool empty() const { return links.empty() && consumers.empty(); }
@@ -72,13 +86,15 @@ struct SitesChange {
     /// `name`, `cluster`, `user`. For a site the name is only a proposal: it keeps the name that it has here, and gets
     /// one from its id if the proposal is empty or taken. A known consumer only changes its user.
     add_consumer,
-    set_homes,  ///< `homes`
+    set_homes,  ///< `homes`, and `failover` in case they stem from one
     // These take `name` and `scope`.
     remove,
     pause,
     resume,
     suspend,
-    lift,  ///< ends a suspension, unless it is a pause
+    lift,   ///< ends a suspension, unless it is a pause
+    close,  ///< sets Consumer::closed, if the consumer is suspended
+    open,
   };
   enum class Scope : std::uint8_t { both, link, consumer, reader };  ///< a reader is a consumer that is no site
 
@@ -91,6 +107,7 @@ struct SitesChange {
   std::vector<std::string> members{};
   std::string user{};
   HomesChange homes{};
+  std::optional<Failover> failover{};  ///< only its times
 };
 
 /// Returns the changed sites of the cluster `self`. It becomes the home of all buckets when its last other site is

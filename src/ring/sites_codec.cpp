@@ -3,28 +3,32 @@
 #include "base/byte_stream.hpp"
 #include "ring/sites.hpp"
 
-// Links, consumers, homes. Each link and consumer begins with its name, cluster and suspension, which has a fixed size,
-// so that a full policy can still suspend. A link continues with its addresses and login, and a consumer with its user.
+// Links, consumers, homes, and the failover if there is one. Each link and consumer begins with its name, cluster and
+// suspension, which has a fixed size, so that a full policy can still suspend. A link continues with its addresses and
+// login, and a consumer with its user.
 namespace starling::ring {
 namespace {
 
 constexpr std::uint8_t suspended_flag = 1;
 constexpr std::uint8_t paused_flag = 2;
+constexpr std::uint8_t closed_flag = 4;
 constexpr std::size_t entry_head_bytes_min = 1 + 8 + 1;
 
-void write_entry_head(ByteWriter& out, const auto& entry) {
+void write_entry_head(ByteWriter& out, const auto& entry, std::uint8_t more_flags = 0) {
   out.sized_bytes(entry.name);
   out.fixed64(entry.cluster.value);
-  out.byte((entry.suspended ? suspended_flag : 0) | (entry.paused ? paused_flag : 0));
+  out.byte((entry.suspended ? suspended_flag : 0) | (entry.paused ? paused_flag : 0) | more_flags);
 }
 
-void read_entry_head(ByteReader& in, auto& entry) {
+/// Returns those of `more_flags` that are set.
+std::uint8_t read_entry_head(ByteReader& in, auto& entry, std::uint8_t more_flags = 0) {
   entry.name = in.sized_bytes();
   entry.cluster = {in.fixed64()};
   const std::uint8_t flags = in.byte();
-  in.require(flags <= (suspended_flag | paused_flag));
+  in.require(flags <= (suspended_flag | paused_flag | more_flags));
   entry.suspended = (flags & suspended_flag) != 0;
   entry.paused = (flags & paused_flag) != 0;
+  return flags & more_flags;
 }
 
 }  // namespace
@@ -43,10 +47,15 @@ Bytes encode(const Sites& sites) {
   }
   out.varint(sites.consumers.size());
   for (const Consumer& consumer : sites.consumers) {
-    write_entry_head(out, consumer);
+    write_entry_head(out, consumer, consumer.closed ? closed_flag : 0);
     out.sized_bytes(consumer.user);
   }
   out.sized_bytes(homes);
+  if (sites.failover != Failover()) {
+    out.varint(sites.failover.crossed_ms);
+    out.varint(sites.failover.noticed_ms);
+    out.byte(sites.failover.was_home ? 1 : 0);
+  }
   return std::move(out).take();
 }
 
@@ -64,12 +73,13 @@ Result<Sites> decode_sites(BytesView bytes) {
   }
   sites.consumers.resize(in.count(entry_head_bytes_min));
   for (Consumer& consumer : sites.consumers) {
-    read_entry_head(in, consumer);
+    consumer.closed = read_entry_head(in, consumer, closed_flag) != 0;
     consumer.user = in.sized_bytes();
   }
   auto homes = decode_homes(in.sized_bytes());
-  if (!homes || !in.finished()) return fail(ErrorCode::malformed, "malformed sites");
-  sites.homes = *std::move(homes);
+  if (!in.rest().empty()) sites.failover = {in.varint(), in.varint(), in.byte() != 0};
+  if (homes) sites.homes = *std::move(homes);
+  if (!homes || !in.finished() || encode(sites) != bytes) return fail(ErrorCode::malformed, "malformed sites");
   return sites;
 }
 

@@ -280,6 +280,8 @@ void Driver::carry_out(port::Halt& effect) {
 
 void Driver::carry_out(port::SiteCall& effect) {
   if (!sites_) sites_.emplace(loop_, *this, Random(system_random()));
+  // An answer is held two or three times while it is decoded.
+  effect.route.answer_bytes_max = std::min(effect.route.answer_bytes_max, gateway_.budget.limit / 2);
   sites_->start(std::move(effect));
 }
 

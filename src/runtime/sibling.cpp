@@ -139,7 +139,7 @@ std::optional<gateway::http::Response> Sibling::check_shared(std::string_view pa
                                               "a port of its own: {}",
                                               fmt::join(ports, ", "))});
   }
-  if (path != "/readyz") return std::nullopt;
+  if (path != "/readyz" && path != "/homez") return std::nullopt;
   const std::uint32_t unready = launch_.board.find_unready(Board::Clock::now());
   if (unready == 0) return std::nullopt;
   return gateway::http::Response{

@@ -77,7 +77,8 @@ class Dumping {
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
         const BytesView bucket = row.key.bucket();
-        if (bucket == FileClients::bucket || bucket == FetchClients::bucket || !ring::holds_plain_values(row.key.kind)) {
+        if (bucket == FileClients::bucket || bucket == FetchClients::bucket || keeps_discarded_write(row.key) ||
+            !ring::holds_plain_values(row.key.kind)) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }

@@ -70,7 +70,7 @@ SiteTerrain LinkRun::terrain() {
       promoted_[force ? "promoted_by_force" : "promoted"] += moved ? 1 : 0;
     });
   };
-  return {setting_.links, setting_.rolls_back, promote};
+  return {setting_.links, setting_.rolls_back, promote, !setting_.links_late};
 }
 
 void LinkRun::start(Instant until) {
@@ -125,8 +125,17 @@ bool LinkRun::add_links() {
   return true;
 }
 
+Result<> LinkRun::restore_links() {
+  if (Result<> resumed = worlds_.resume_paused(); !resumed) return resumed;
+  for (const Route route : std::span(setting_.links).first(added_)) {
+    if (worlds_.is_known_to_all(route)) continue;
+    if (Result<> added = worlds_.finish([&](const auto& done) { worlds_.add(route, done); }); !added) return added;
+  }
+  return {};
+}
+
 bool LinkRun::resume() {
-  if (!insist("liveness", "link resume", [this] { return worlds_.resume_paused(); }) || !add_links()) return false;
+  if (!insist("liveness", "link resume", [this] { return restore_links(); }) || !add_links()) return false;
   if (homes_.promotions().empty()) return true;
   SiteIndex home = random_.below(setting_.sites);
   return insist("link promote", [&](const auto& done) {
@@ -138,8 +147,8 @@ bool LinkRun::resume() {
 bool LinkRun::wait_for_all() {
   return std::ranges::all_of(setting_.links, [this](Route route) {
     return insist(title_of("link wait", route), [&](const LinkedWorlds::Done& done) {
-      // An order to suspend that was in doubt may take effect late.
-      if (const Result<> resumed = worlds_.resume_paused(); !resumed) return done(resumed);
+      // An order to suspend or remove that was in doubt may take effect late.
+      if (const Result<> restored = restore_links(); !restored) return done(restored);
       worlds_.wait(route, route.to, worlds_.now() + 30s, done);
     });
   });
@@ -258,7 +267,7 @@ void LinkRun::count(PathCounts& paths) const {
 std::string LinkRun::text() const {
   std::string lines = "  " + setting_.text() + "\n";
   for (const Route route : setting_.links)
-    lines += fmt::format("  {}>{} not suspended:{}; waits:{}\n", route.from, route.to,
+    lines += fmt::format("  {}>{} linked:{}; waits:{}\n", route.from, route.to,
                          periods_of(worlds_.linkage().awaited, route), periods_of(worlds_.linkage().waits, route));
   return lines;
 }

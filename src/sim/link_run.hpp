@@ -34,7 +34,7 @@ class LinkRun {
                     Verdict& verdict);
   /// Adds the layout of the sites, and the commands that have succeeded.
   void count(PathCounts& paths) const;
-  /// Returns the sites, the waits and the suspensions, for the story of a failure.
+  /// Returns the sites, the waits and the lifetimes of the links, for the story of a failure.
   std::string text() const;
 
  private:
@@ -46,6 +46,8 @@ class LinkRun {
   /// Likewise for an operator's command.
   bool insist(const std::string& what, const std::function<void(LinkedWorlds::Done)>& command);
   bool add_links();
+  /// Resumes the links that the operator has suspended, and adds those again that were removed.
+  Result<> restore_links();
   bool wait_for_all();
   Result<> find_suspension();
   Result<> verify_link(Route route);

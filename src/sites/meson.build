@@ -1,11 +1,13 @@
-sites_sources = files('commands/add.cpp', 'commands/collisions.cpp', 'commands/digest_walk.cpp', 'commands/digests.cpp',
-  'commands/verify.cpp', 'commands/wait.cpp', 'homes/copier.cpp', 'homes/exchange.cpp', 'homes/first_homes.cpp',
-  'homes/moves.cpp', 'homes/saved_position.cpp', 'homes/selection.cpp', 'homes/service.cpp', 'pull/channel.cpp',
-  'pull/large_copy.cpp', 'pull/large_rows.cpp', 'pull/link.cpp', 'pull/links.cpp', 'pull/partition.cpp',
-  'pull/reader.cpp', 'pull/targets.cpp', 'pull/window.cpp', 'sites.cpp', 'source_requests.cpp',
-  'local/local_site.cpp', 'replicas/applier.cpp', 'replicas/survey.cpp', 'replicas/write_signal.cpp',
-  'runner/request_delta.cpp', 'runner/runner.cpp', 'source/site_read.cpp', 'source/site_server.cpp')
-sites_planted = files('homes/page_writer.cpp', 'homes/promotion.cpp', 'pull/checkpoints.cpp', 'pull/page_batch.cpp',
+sites_sources = files('commands/add.cpp', 'commands/collisions.cpp', 'commands/losses.cpp', 'commands/resume.cpp',
+  'commands/verify.cpp', 'commands/wait.cpp', 'compare/comparison.cpp', 'compare/digest_walk.cpp',
+  'compare/digests.cpp', 'homes/copier.cpp', 'homes/discards.cpp', 'homes/drain.cpp', 'homes/exchange.cpp',
+  'homes/first_homes.cpp', 'homes/moves.cpp', 'homes/promotion.cpp', 'homes/saved_position.cpp', 'homes/selection.cpp',
+  'homes/service.cpp', 'pull/channel.cpp', 'pull/large_copy.cpp', 'pull/large_rows.cpp', 'pull/link.cpp',
+  'pull/links.cpp', 'pull/partition.cpp', 'pull/reader.cpp', 'pull/targets.cpp', 'pull/window.cpp', 'maintenance.cpp',
+  'sites.cpp', 'source_requests.cpp', 'local/local_site.cpp', 'replicas/applier.cpp', 'replicas/survey.cpp',
+  'replicas/write_signal.cpp', 'runner/foreign_answers.cpp', 'runner/request_delta.cpp', 'runner/runner.cpp',
+  'source/site_read.cpp', 'source/site_server.cpp')
+sites_planted = files('homes/page_writer.cpp', 'homes/handover.cpp', 'pull/checkpoints.cpp', 'pull/page_batch.cpp',
   'pull/position.cpp', 'pull/resync.cpp', 'replicas/replica.cpp')
 
 # GCC 12 takes a std::expected that is moved into a std::function's argument for uninitialised.

@@ -4,17 +4,19 @@
 #include <utility>
 
 #include "sites/commands/add.hpp"
+#include "sites/commands/resume.hpp"
 #include "sites/commands/verify.hpp"
 #include "sites/commands/wait.hpp"
 #include "sites/homes/promotion.hpp"
+#include "sites/maintenance.hpp"
 #include "sites/pull/links.hpp"
 #include "sites/source_requests.hpp"
 
 namespace starling::sites {
 
 struct Sites::State {
-  State(LocalSite& own_feed, std::uint64_t boot_nonce)
-      : local(own_feed), homes(local, boot_nonce), links(local, homes) {}
+  State(LocalSite& own_feed, std::uint64_t boot_nonce, homes::Drain drain)
+      : local(own_feed), homes(local, boot_nonce, std::move(drain)), links(local, homes), maintenance(local) {}
 
   /// Runs a command, which gets the callback that answers its client.
   template <class Reply>
@@ -36,19 +38,30 @@ struct Sites::State {
   LocalSite& local;
   homes::Service homes;
   Links links;
+  Maintenance maintenance;
   std::set<port::ClientToken> clients;  ///< that wait for an answer
 };
 
-Sites::Sites(LocalSite& local, std::uint64_t boot_nonce) : state_(std::make_unique<State>(local, boot_nonce)) {
+Sites::Sites(LocalSite& local, std::uint64_t boot_nonce, homes::Drain drain)
+    : state_(std::make_unique<State>(local, boot_nonce, std::move(drain))) {
   serve_source_requests(local);
 }
 
 Sites::~Sites() = default;
 
-void Sites::poll() { state_->links.poll(); }
+void Sites::poll() {
+  state_->local.poll();
+  state_->links.poll();
+  state_->maintenance.poll();
+}
 
 void Sites::on_client(port::ClientToken client, port::LinkAddRequest request) {
   state_->run<port::LinkAddReply>(client, [&](const auto& then) { add_link(state_->local, std::move(request), then); });
+}
+
+void Sites::on_client(port::ClientToken client, port::LinkResumeRequest request) {
+  state_->run<port::PolicyReply>(client,
+                                 [&](const auto& then) { resume_link(state_->local, std::move(request), then); });
 }
 
 void Sites::on_client(port::ClientToken client, const port::LinkWaitRequest& request) {
@@ -73,6 +86,10 @@ void Sites::on_stop() {
                    port::Failure{{ErrorCode::not_ready, "the node is stopping; repeat the command at another node"}});
 }
 
-std::vector<wire::LinkReport> Sites::reports(const port::View& view) const { return state_->links.reports(view); }
+std::vector<wire::LinkReport> Sites::reports(const port::View& view) const {
+  std::vector<wire::LinkReport> all = state_->links.reports(view);
+  for (wire::LinkReport& report : all) report.has_discarded = state_->maintenance.has_discarded();
+  return all;
+}
 
 }  // namespace starling::sites

@@ -6,6 +6,7 @@
 
 #include "port/link_commands.hpp"
 #include "port/promotion.hpp"
+#include "sites/homes/drain.hpp"
 #include "sites/local/local_site.hpp"
 #include "wire/link_report.hpp"
 
@@ -15,12 +16,13 @@ namespace starling::sites {
 /// Runs this node's share of its cluster's links, and the commands about them. The rules of Runner apply.
 class Sites {
  public:
-  Sites(LocalSite& local, std::uint64_t boot_nonce);
+  Sites(LocalSite& local, std::uint64_t boot_nonce, homes::Drain drain);
   ~Sites();
 
   /// Follows the policy and the ring, and keeps the links going. Call it about once a second while the node serves.
   void poll();
   void on_client(port::ClientToken client, port::LinkAddRequest request);
+  void on_client(port::ClientToken client, port::LinkResumeRequest request);
   void on_client(port::ClientToken client, const port::LinkWaitRequest& request);
   void on_client(port::ClientToken client, const port::LinkVerifyRequest& request);
   void on_client(port::ClientToken client, const port::PromoteRequest& request);

@@ -6,7 +6,7 @@
 
 #include "base/compression.hpp"
 #include "sites/commands/collisions.hpp"
-#include "sites/commands/digests.hpp"
+#include "sites/compare/digests.hpp"
 #include "sites/pull/link.hpp"
 
 namespace starling::sites {
@@ -59,7 +59,8 @@ void answer_hello(LocalSite& local, const Caller& caller, wire::SiteHello reques
     if (!changed) return then(std::unexpected(changed.error()));
     describe_site(local, sink, request.inspect, then);
   };
-  local.runner().request<port::PolicyReply>(port::PolicyRequest{ring::policy_change(change)}, on_changed);
+  local.runner().request<port::PolicyReply>(
+      port::PolicyRequest{.change = ring::policy_change(change), .author = caller.author()}, on_changed);
 }
 
 /// Asks one replica first, since a chunk never changes. The chunk is gone only if all replicas lack it.

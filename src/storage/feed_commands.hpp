@@ -106,6 +106,7 @@ struct MergeLinkedAnswer {
     std::optional<Error> error{};  ///< a row was refused, or the offer is outdated; the other rows are joined
     bool is_behind{};              ///< an offer has not been adopted, so another replica may have more
     causal::Seen lacking{};        ///< the offer's relayed dots that this replica has not seen
+    Bytes error_key{};             ///< of the refused row, if the key itself is the cause
   };
   std::vector<Partition> partitions;  ///< in the order of the command
   std::vector<Bytes> items{};         ///< that have changed: their watches are to wake

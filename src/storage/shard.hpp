@@ -205,7 +205,8 @@ class Shard {
   /// Retires the partition's actor if another site has seen more of it than it has issued. Returns whether it did.
   bool retire_actor_behind(PartitionId partition, const causal::Seen& seen_elsewhere);
   /// Joins as many of the rows as it can.
-  Outcome<void> merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items);
+  Outcome<void> merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items,
+                                  Bytes& failed_key);
   MergeLinkedAnswer::Partition take_offer(const MergeLinked::Partition& page);
   void adopt_met_offers(PartitionId partition);
   /// Makes the readers of registers start again if this site has issued one of these dots, which no replica has.
@@ -312,6 +313,7 @@ class Shard {
   ReplacedWrites replaced_;
   Verification verification_;
   std::uint64_t hints_max_;
+  bool is_on_reserve_{};
   std::size_t tree_rows_;
   std::map<NodeId, std::uint64_t> hints_;  ///< how many for whom; those that have none are not here
   std::uint64_t hints_total_{};

@@ -20,6 +20,8 @@ struct MayUseReserve {
     const auto object = causal::decode_filled_object(merge.object);
     return object && (merge.may_use_reserve || !object->live() || ring::precedes_delete(merge.key));
   }
+  bool operator()(const MergeLinked&) const { return true; }  // only its deletes
+  bool operator()(const DeleteAbsent&) const { return true; }
   bool operator()(const SettleHints&) const { return true; }
   bool operator()(const MoveHints&) const { return true; }
   bool operator()(const DoubtActors&) const { return true; }
@@ -35,7 +37,8 @@ struct MayUseReserve {
 bool may_use_reserve(const Command& command) { return std::visit(MayUseReserve{}, command); }
 
 bool may_add_row(const Command& command) {
-  return std::holds_alternative<Put>(command) || std::holds_alternative<Merge>(command);
+  return std::holds_alternative<Put>(command) || std::holds_alternative<Merge>(command) ||
+         std::holds_alternative<MergeLinked>(command);
 }
 
 }  // namespace
@@ -83,11 +86,13 @@ void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answe
   };
   if (chosen.empty() || !begin_on_reserve()) return;
   const std::uint64_t hints_max = std::exchange(hints_max_, 0);
+  is_on_reserve_ = true;
   run_on_reserve(0, chosen.size());
   const bool done = answers[places.front()].has_value() || answers[places.front()].error().code != ErrorCode::disk_full;
   for (std::size_t i = 0; !done && chosen.size() > 1 && i < chosen.size() && begin_on_reserve(); ++i)
     run_on_reserve(i, 1);
   hints_max_ = hints_max;
+  is_on_reserve_ = false;
 }
 
 bool Shard::begin_on_reserve() {

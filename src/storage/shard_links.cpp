@@ -1,12 +1,9 @@
 // The commands with which a link writes to a shard (docs/internals/repair.md#dots-of-other-sites).
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
-#include "base/printable.hpp"
 #include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/lost_row.hpp"
@@ -30,13 +27,6 @@ Result<causal::Object> decode_linked_row(const UnseenRow& row, const causal::Ver
   auto object = causal::decode_stored_object(row.object);
   if (object) object->context.join(base);
   return object;
-}
-
-Error naming(const ring::Key& key, Error error) {
-  if (error.code == ErrorCode::too_many_siblings)
-    error.message =
-        fmt::format("key '{}' in the bucket '{}': {}", printable(key.key()), printable(key.bucket()), error.message);
-  return error;
 }
 
 /// Returns whether the join takes a value from the row, and brings no write that could have replaced it.
@@ -72,25 +62,36 @@ Shard::Outcome<Answer> Shard::execute(const MergeLinked& linked) {
       continue;
     }
     origin_ = linked.source;
-    auto merged = merge_linked_rows(page, answer.items);
+    Bytes failed_key;
+    auto merged = merge_linked_rows(page, answer.items, failed_key);
     origin_ = {};
     if (!merged) return std::unexpected(std::move(merged.error()));
-    answer.partitions.push_back(*merged ? take_offer(page) : MergeLinkedAnswer::Partition{merged->error(), true});
+    answer.partitions.push_back(*merged ? take_offer(page)
+                                        : MergeLinkedAnswer::Partition{.error = merged->error(),
+                                                                       .is_behind = true,
+                                                                       .error_key = std::move(failed_key)});
   }
   return answer;
 }
 
-Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items) {
+Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page, std::vector<Bytes>& changed_items,
+                                              Bytes& failed_key) {
   Result<> all;
   for (const UnseenRow& row : page.rows) {
     auto object = decode_linked_row(row, page.base);
     if (!object) return Result<>(std::unexpected(std::move(object.error())));
+    if (is_on_reserve_ && object->live()) {
+      all = fail(ErrorCode::disk_full, "a disk is full, and takes only deletes");
+      continue;
+    }
     auto merged = merge(page.partition, row.key, *std::move(object), Incoming::of_many);
     if (!merged) return std::unexpected(std::move(merged.error()));
-    if (!*merged)
-      all = std::unexpected(naming(row.key, std::move(merged->error())));
-    else if ((*merged)->changed && ring::is_item(row.key.kind))
+    if (!*merged) {
+      all = std::unexpected(std::move(merged->error()));
+      if (all.error().code == ErrorCode::too_many_siblings) failed_key = row.key.bytes;
+    } else if ((*merged)->changed && ring::is_item(row.key.kind)) {
       changed_items.push_back(row.key.bytes);
+    }
   }
   return Outcome<void>(std::in_place, std::move(all));
 }

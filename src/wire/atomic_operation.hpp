@@ -55,7 +55,7 @@ struct AtomicOperation {
   std::uint64_t queue_ms{};
   bool if_value{};        ///< remove: applies only to `value`, and also takes that out of the queue
   bool wants_receipts{};  ///< get: fills AtomicResult::receipts
-  Bytes receipts{};       ///< put: those that a backup has saved, to be added to the key's
+  Bytes receipts{};       ///< put: those of a backup, to be added to the key's. copy: those of its home
   ValueType type{};       ///< put
   std::uint64_t home{};   ///< copy: ring::Home::stamp() of its source. It never goes to another node
 

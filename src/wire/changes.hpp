@@ -29,6 +29,7 @@ struct Change {
   std::vector<std::uint64_t> deadlines{};  ///< of each value; empty if none expires
   std::uint64_t version{};                 ///< of a register that is not deleted
   ValueType type{};
+  Bytes receipts{};  ///< of a register, also of a deleted one; empty if the source does not tell them
 };
 
 /// A reader's place in one partition. The position is opaque, and empty at the start. It is not bound to a filter: a
@@ -55,6 +56,8 @@ struct SiteChangesReply {
   Epoch epoch{};  ///< of the answering node then; a majority was searched under this ring or a later one
   /// Bounds the versions of the registers that these positions have passed, including the deleted ones.
   std::uint64_t version_max{};
+  /// The answering node has never seen the caller suspended. A position then expires only if writes were lost.
+  bool has_kept_deletes{};
 };
 /// Reads the changes of some partitions. Earlier ones have priority if the reply cannot hold all.
 struct SiteChanges {

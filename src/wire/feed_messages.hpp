@@ -58,6 +58,7 @@ struct ReplicaApplyReply {
     PartitionId partition;
     std::optional<Error> error{};
     causal::Seen lacking{};  ///< the offer's relayed dots that the replica has not seen
+    Bytes error_key{};       ///< as in PartitionPage
   };
   std::vector<Partition> partitions;  ///< in the order of the request
 };
@@ -86,6 +87,7 @@ struct LinkDelivered {
   };
   ClusterId source;
   std::vector<Partition> partitions;
+  std::optional<std::vector<ClusterId>> served{};  ///< of the last SiteCheckpointReply
 };
 
 /// Is answered once the node's write stamp differs, or after `wait`.

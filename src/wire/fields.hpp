@@ -223,8 +223,8 @@ auto fields(Of<RequestLoad> auto& m) { return std::tie(m.requests, m.failed, m.s
 auto fields(Of<RepairSummary> auto& m) { return std::tie(m.pairs, m.verified, m.differing, m.fetched_bytes); }
 auto fields(Of<ClusterEvent> auto& m) { return std::tie(m.time_ms, m.id, m.text); }
 auto fields(Of<LinkReport> auto& m) {
-  return std::tie(m.name, m.consumer, m.partitions, m.lag_ms, m.lag_bytes, m.catching_up, m.resyncing, m.problem,
-                  m.refused, m.differing_buckets);
+  return list(m.name, m.consumer, m.partitions, m.lag_ms, m.lag_bytes, m.catching_up, m.resyncing, m.problem, m.refused,
+              m.differing_buckets, since(7, m.key), since(7, m.silent_ms), since(7, m.skew_ms), since(7, m.has_discarded));
 }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,

@@ -6,15 +6,18 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "wire/site_messages.hpp"
 
 /// The requests about the homes and copies of atomic keys (sites/homes/service.hpp). Homes travel as ring::encode()
 /// writes them.
 namespace starling::wire {
 
 struct SiteHomesReply {
-  Bytes homes;              ///< empty if they have the hash `known`
-  Epoch epoch;              ///< of a ring that has them
-  std::uint64_t time_ms{};  ///< has certainly passed at the source
+  Bytes homes;                 ///< empty if they have the hash `known`
+  Epoch epoch;                 ///< of a ring that has them
+  std::uint64_t time_ms{};     ///< has certainly passed at the source
+  std::uint64_t latest_ms{};   ///< has certainly not; 0: unknown
+  std::uint64_t crossed_ms{};  ///< of its ring::Failover
 };
 /// Returns the homes of another site, after a ring::HomesChange if there is one. Only a consumer may change them.
 struct SiteHomes {
@@ -22,7 +25,8 @@ struct SiteHomes {
   std::uint64_t known{};
   std::optional<Bytes> homes{};
   std::optional<Bytes> expected{};
-  bool adds_link{};  ///< only then do homes that are not shared yet take a change
+  bool adds_link{};            ///< only then do homes that are not shared yet take a change
+  std::uint64_t crossed_ms{};  ///< of the caller's ring::Failover
 };
 
 struct AtomicBucketsReply {
@@ -49,6 +53,12 @@ struct CopyProgress {
   using Reply = CopyProgressReply;
   ClusterId source;
   Epoch epoch;  ///< the asker's. A member with an older ring may copy other buckets, and reports nothing
+};
+
+/// Asks a member to refuse new writes to the buckets that these homes stop. It answers once the others have ended.
+struct DrainWrites {
+  using Reply = Acknowledged;
+  Bytes homes;
 };
 
 }  // namespace starling::wire

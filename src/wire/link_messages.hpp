@@ -50,6 +50,7 @@ struct WriteDigest {
   ActorId actor;
   std::uint64_t n{};
   std::uint64_t hlc{};
+  bool hidden{};  ///< it has expired, or lost to an overwrite
   friend bool operator==(const WriteDigest&, const WriteDigest&) = default;
 };
 /// A client's key or item that has a value, as a majority of its replicas shows it.
@@ -71,13 +72,15 @@ struct SiteDigests {
   PartitionId partition;
   Bytes ranges;         ///< format::encode_ranges()
   std::uint64_t sum{};  ///< of the caller's own digests in them
+  bool with_hidden{};   ///< also lists the values that are stored, and that no client sees
 };
 
 struct LinkProgressReply {
   Moment now;
   std::vector<Confirmation> partitions{};  ///< without their `seen`
-  std::string problem{};                   ///< these two as in LinkReport
+  std::string problem{};                   ///< these three as in LinkReport
   bool refused{};
+  Bytes key{};
 };
 /// Asks a node of the own cluster how far it knows one direction to have come.
 struct LinkProgress {

@@ -20,6 +20,7 @@ namespace starling::wire {
 struct FieldReader : Reader {
   FieldReader(BytesView bytes, Version spoken) : Reader(bytes), version(spoken) {}
   Version version;
+  std::size_t list_bytes_left = SIZE_MAX;  ///< the memory that the items of further lists may take
 };
 
 [[gnu::noinline]] void read(FieldReader& reader, Address& address);
@@ -111,6 +112,8 @@ void read(FieldReader& reader, std::optional<T>& value) {
 
 template <class T>
 [[gnu::noinline]] void read_items(FieldReader& reader, std::vector<T>& items, std::size_t count) {
+  if (count > reader.list_bytes_left / sizeof(T)) return reader.fail();
+  reader.list_bytes_left -= count * sizeof(T);
   // The count is the sender's claim: memory follows what has really been read.
   for (std::size_t i = 0; i < count && reader.ok(); ++i) read(reader, items.emplace_back());
 }

@@ -12,6 +12,8 @@ namespace starling::wire {
 namespace {
 
 constexpr std::uint32_t site_message_items = 3;
+/// The structs of a page of the smallest rows fit. An item of a list can take 30 times the bytes in which it travels.
+constexpr std::size_t list_bytes_max = 64 * 1024 * 1024;
 
 template <class T>
 concept Dots = std::same_as<T, causal::Seen> || std::same_as<T, causal::VersionVector>;
@@ -44,12 +46,16 @@ SiteMessage& SiteMessage::operator=(const SiteMessage&) = default;
 SiteMessage& SiteMessage::operator=(SiteMessage&&) noexcept = default;
 SiteMessage::~SiteMessage() = default;
 
-Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message) {
+Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message, Version version) {
   Bytes out;
   append_written(out, [&](auto to) {
-    return write_all(to.array(site_message_items).natural(site_version), std::tie(header, message), site_version);
+    return write_all(to.array(site_message_items).natural(version), std::tie(header, message), version);
   });
   return out;
+}
+
+Version first_version_of(const SiteMessage& message) {
+  return std::visit([]<class T>(const T&) { return kind(Type<T>{}).since; }, message);
 }
 
 Result<DecodedSiteMessage> decode_site_message(BytesView bytes) {
@@ -61,9 +67,11 @@ Result<DecodedSiteMessage> decode_site_message(BytesView bytes) {
                 fmt::format("one site speaks version {} of the link protocol, and the other only version {}: upgrade "
                             "the older site",
                             version, site_version));
-  DecodedSiteMessage decoded;
+  DecodedSiteMessage decoded{.version = static_cast<Version>(version)};
+  reader.version = decoded.version;
+  reader.list_bytes_left = list_bytes_max;
   read_all(reader, std::tie(decoded.header, decoded.message));
-  if (!reader.finished() || items != site_message_items || version != site_version)
+  if (!reader.finished() || items != site_message_items || version < oldest_site_version)
     return fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid message between sites", bytes.size()));
   return decoded;
 }

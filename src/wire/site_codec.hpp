@@ -21,7 +21,7 @@ struct SiteMessage
                    ConsumerConfirmed, Acknowledged, LinkDelivered, AwaitWrite, SiteChanges, SiteChangesReply, FindNames,
                    FindNamesReply, SiteHomes, SiteHomesReply, AtomicBuckets, AtomicBucketsReply, CopyProgress,
                    CopyProgressReply, SiteHello, SiteHelloReply, SiteChunk, SiteChunkReply, SiteDigests,
-                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync, LinkResyncReply> {
+                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync, LinkResyncReply, DrainWrites> {
   using variant::variant;
   SiteMessage();
   SiteMessage(const SiteMessage&);
@@ -32,16 +32,25 @@ struct SiteMessage
 };
 
 /// The version of site messages. It is independent of the peer protocol's, because sites are upgraded separately.
-inline constexpr Version site_version = 1;
+///
+/// 2: copies carry their receipts, a home drains its writes before it stops, and errors name their key in a field.
+/// Digests can list hidden values. A site tells its latest time, its last failover, and the sites that it serves.
+inline constexpr Version site_version = 2;
+inline constexpr Version oldest_site_version = 1;
 
 struct DecodedSiteMessage {
   SiteHeader header;
   SiteMessage message;
+  Version version{};  ///< a reply must have that of its request
 };
 
 /// Returns the MessagePack array [version, header, message]. Only a request to another site has ids in its header.
-Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message);
-/// Fails with `unsupported` for a later version, and otherwise like decode_message().
+Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message, Version version = site_version);
+
+/// Returns the first version that has this kind of message.
+Version first_version_of(const SiteMessage& message);
+/// Fails with `unsupported` for a later version, and otherwise like decode_message(). A message whose lists would take
+/// too much memory is malformed.
 Result<DecodedSiteMessage> decode_site_message(BytesView bytes);
 
 }  // namespace starling::wire

@@ -12,8 +12,8 @@ auto fields(Of<SiteHeader> auto& m) { return std::tie(m.sink, m.source); }
 auto fields(Of<ReplicaBoot> auto& m) { return std::tie(m.node, m.nonce); }
 auto fields(Of<PartitionRead> auto& m) { return std::tie(m.partition, m.since, m.after, m.replica, m.skip, m.resync); }
 auto fields(Of<PartitionPage> auto& m) {
-  return std::tie(m.partition, m.error, m.replica, m.seen, m.rows, m.complete_to, m.assumed, m.relayed, m.reaped,
-                  m.resync_held, m.bytes_left, m.known_actors, m.withheld, m.unconfirmed);
+  return list(m.partition, m.error, m.replica, m.seen, m.rows, m.complete_to, m.assumed, m.relayed, m.reaped,
+              m.resync_held, m.bytes_left, m.known_actors, m.withheld, m.unconfirmed, since(2, m.error_key));
 }
 constexpr MessageKind kind(Type<SiteReadReply>) { return {1, "site_read_reply"}; }
 auto fields(Of<SiteReadReply> auto& m) { return std::tie(m.pages, m.postponed); }
@@ -25,7 +25,7 @@ auto fields(Of<Confirmation> auto& m) {
   return std::tie(m.partition, m.seen, m.delivered_ms, m.bytes_left, m.delivered_at);
 }
 constexpr MessageKind kind(Type<SiteCheckpointReply>) { return {3, "site_checkpoint_reply"}; }
-auto fields(Of<SiteCheckpointReply> auto& m) { return std::tie(m.time_ms, m.began, m.partitions); }
+auto fields(Of<SiteCheckpointReply> auto& m) { return list(m.time_ms, m.began, m.partitions, since(2, m.served)); }
 constexpr MessageKind kind(Type<SiteCheckpoint>) { return {2, "site_checkpoint"}; }
 auto fields(Of<SiteCheckpoint> auto& m) { return std::tie(m.confirmations); }
 auto fields(Of<PartitionRows> auto& m) { return std::tie(m.partition, m.rows, m.base, m.offer, m.unclaimed); }
@@ -47,7 +47,9 @@ auto fields(Of<ReplicaSurveyReply> auto& m) { return std::tie(m.partitions); }
 auto fields(Of<ReplicaSurvey::Partition> auto& m) { return std::tie(m.partition, m.version, m.known); }
 constexpr MessageKind kind(Type<ReplicaSurvey>) { return {8, "replica_survey"}; }
 auto fields(Of<ReplicaSurvey> auto& m) { return std::tie(m.partitions); }
-auto fields(Of<ReplicaApplyReply::Partition> auto& m) { return std::tie(m.partition, m.error, m.lacking); }
+auto fields(Of<ReplicaApplyReply::Partition> auto& m) {
+  return list(m.partition, m.error, m.lacking, since(2, m.error_key));
+}
 constexpr MessageKind kind(Type<ReplicaApplyReply>) { return {11, "replica_apply_reply"}; }
 auto fields(Of<ReplicaApplyReply> auto& m) { return std::tie(m.partitions); }
 auto fields(Of<ReplicaApply::Partition> auto& m) { return std::tie(m.version, m.page); }
@@ -57,20 +59,24 @@ constexpr MessageKind kind(Type<ConsumerConfirmed>) { return {12, "consumer_conf
 auto fields(Of<ConsumerConfirmed> auto& m) { return std::tie(m.consumer, m.confirmations); }
 auto fields(Of<LinkDelivered::Partition> auto& m) { return std::tie(m.partition, m.time_ms); }
 constexpr MessageKind kind(Type<LinkDelivered>) { return {14, "link_delivered"}; }
-auto fields(Of<LinkDelivered> auto& m) { return std::tie(m.source, m.partitions); }
+auto fields(Of<LinkDelivered> auto& m) { return list(m.source, m.partitions, since(2, m.served)); }
 constexpr MessageKind kind(Type<AwaitWrite>) { return {15, "await_write"}; }
 auto fields(Of<AwaitWrite> auto& m) { return std::tie(m.stamp, m.wait, m.registers_only); }
 
 // --- changes.hpp ---
 
 auto fields(Of<ChangeFilter> auto& m) { return std::tie(m.registers_only, m.only_listed, m.buckets); }
-auto fields(Of<Change> auto& m) { return std::tie(m.key, m.deleted, m.values, m.deadlines, m.version, m.type); }
+auto fields(Of<Change> auto& m) {
+  return list(m.key, m.deleted, m.values, m.deadlines, m.version, m.type, since(2, m.receipts));
+}
 auto fields(Of<PartitionPosition> auto& m) { return std::tie(m.partition, m.position); }
 auto fields(Of<PartitionChanges> auto& m) {
   return std::tie(m.partition, m.error, m.changes, m.position, m.first_pass, m.reached, m.behind);
 }
 constexpr MessageKind kind(Type<SiteChangesReply>) { return {17, "site_changes_reply"}; }
-auto fields(Of<SiteChangesReply> auto& m) { return std::tie(m.partitions, m.time_ms, m.epoch, m.version_max); }
+auto fields(Of<SiteChangesReply> auto& m) {
+  return list(m.partitions, m.time_ms, m.epoch, m.version_max, since(2, m.has_kept_deletes));
+}
 constexpr MessageKind kind(Type<SiteChanges>) { return {16, "site_changes"}; }
 auto fields(Of<SiteChanges> auto& m) { return std::tie(m.partitions, m.filter, m.bytes_max, m.wait); }
 auto fields(Of<NameSearch> auto& m) {
@@ -87,9 +93,11 @@ auto fields(Of<FindNames> auto& m) { return std::tie(m.searches, m.filter); }
 // --- home_messages.hpp ---
 
 constexpr MessageKind kind(Type<SiteHomesReply>) { return {21, "site_homes_reply"}; }
-auto fields(Of<SiteHomesReply> auto& m) { return std::tie(m.homes, m.epoch, m.time_ms); }
+auto fields(Of<SiteHomesReply> auto& m) {
+  return list(m.homes, m.epoch, m.time_ms, since(2, m.latest_ms), since(2, m.crossed_ms));
+}
 constexpr MessageKind kind(Type<SiteHomes>) { return {20, "site_homes"}; }
-auto fields(Of<SiteHomes> auto& m) { return std::tie(m.known, m.homes, m.expected, m.adds_link); }
+auto fields(Of<SiteHomes> auto& m) { return list(m.known, m.homes, m.expected, m.adds_link, since(2, m.crossed_ms)); }
 constexpr MessageKind kind(Type<AtomicBucketsReply>) { return {23, "atomic_buckets_reply"}; }
 auto fields(Of<AtomicBucketsReply> auto& m) { return std::tie(m.buckets, m.with_items); }
 constexpr MessageKind kind(Type<AtomicBuckets>) { return {22, "atomic_buckets"}; }
@@ -99,6 +107,8 @@ constexpr MessageKind kind(Type<CopyProgressReply>) { return {25, "copy_progress
 auto fields(Of<CopyProgressReply> auto& m) { return std::tie(m.partitions); }
 constexpr MessageKind kind(Type<CopyProgress>) { return {24, "copy_progress"}; }
 auto fields(Of<CopyProgress> auto& m) { return std::tie(m.source, m.epoch); }
+constexpr MessageKind kind(Type<DrainWrites>) { return {36, "drain_writes", 2}; }
+auto fields(Of<DrainWrites> auto& m) { return std::tie(m.homes); }
 
 // --- link_messages.hpp ---
 
@@ -113,14 +123,14 @@ constexpr MessageKind kind(Type<SiteChunkReply>) { return {29, "site_chunk_reply
 auto fields(Of<SiteChunkReply> auto& m) { return std::tie(m.chunk, m.compressed); }
 constexpr MessageKind kind(Type<SiteChunk>) { return {28, "site_chunk"}; }
 auto fields(Of<SiteChunk> auto& m) { return std::tie(m.key); }
-auto fields(Of<WriteDigest> auto& m) { return std::tie(m.actor, m.n, m.hlc); }
+auto fields(Of<WriteDigest> auto& m) { return list(m.actor, m.n, m.hlc, since(2, m.hidden)); }
 auto fields(Of<RowDigest> auto& m) { return std::tie(m.key, m.content, m.writes); }
 constexpr MessageKind kind(Type<SiteDigestsReply>) { return {31, "site_digests_reply"}; }
 auto fields(Of<SiteDigestsReply> auto& m) { return std::tie(m.rows, m.reached, m.matches); }
 constexpr MessageKind kind(Type<SiteDigests>) { return {30, "site_digests"}; }
-auto fields(Of<SiteDigests> auto& m) { return std::tie(m.partition, m.ranges, m.sum); }
+auto fields(Of<SiteDigests> auto& m) { return list(m.partition, m.ranges, m.sum, since(2, m.with_hidden)); }
 constexpr MessageKind kind(Type<LinkProgressReply>) { return {33, "link_progress_reply"}; }
-auto fields(Of<LinkProgressReply> auto& m) { return std::tie(m.now, m.partitions, m.problem, m.refused); }
+auto fields(Of<LinkProgressReply> auto& m) { return list(m.now, m.partitions, m.problem, m.refused, since(2, m.key)); }
 constexpr MessageKind kind(Type<LinkProgress>) { return {32, "link_progress"}; }
 auto fields(Of<LinkProgress> auto& m) { return std::tie(m.site, m.consumer); }
 constexpr MessageKind kind(Type<LinkResyncReply>) { return {35, "link_resync_reply"}; }

@@ -57,6 +57,7 @@ struct PartitionPage {
   /// The dots in this page's range that only other replicas hold. Their rows may be lost here, so they are not offered.
   causal::Seen withheld{};
   bool unconfirmed{};  ///< too few other replicas have answered to tell, so the pass offers nothing
+  Bytes error_key{};   ///< the key that has caused `error`, if any. No message names one
 };
 
 struct SiteReadReply {
@@ -103,6 +104,7 @@ struct SiteCheckpointReply {
   /// For each partition of which a majority has answered, the union of their `seen`. Actors that the confirmation
   /// covers are left out, so the set is empty if the partition is delivered up to `time_ms` already.
   std::vector<PartitionDots> partitions{};
+  std::optional<std::vector<ClusterId>> served{};  ///< the sites that may pull from the source at present
 };
 struct SiteCheckpoint {
   using Reply = SiteCheckpointReply;

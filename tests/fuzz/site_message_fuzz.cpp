@@ -7,10 +7,10 @@ namespace starling::fuzz::site_message_fuzzer {
 void try_input(BytesView input) {
   const auto decoded = wire::decode_site_message(input);
   if (!decoded) return;
-  const Bytes bytes = wire::encode_site_message(decoded->header, decoded->message);
+  const Bytes bytes = wire::encode_site_message(decoded->header, decoded->message, decoded->version);
   ensure(bytes.size() <= 2 * input.size(), "a site message is longer than it came");
   const auto again = wire::decode_site_message(bytes);
-  ensure(again && wire::encode_site_message(again->header, again->message) == bytes,
+  ensure(again && wire::encode_site_message(again->header, again->message, again->version) == bytes,
          "a site message does not come back");
 }
 

@@ -92,10 +92,12 @@ TEST_CASE("what a node of an earlier version sends is read") {
 
 TEST_CASE("site messages have the bytes that they were released with") {
   golden::Lines lines;
-  for (const auto& [name, bytes] : sample_site_messages()) {
-    lines[fmt::format("{}.{}", site_version, name)] = golden::hex(bytes);
-    const auto decoded = decode_site_message(bytes).value();
-    CHECK(encode_site_message(decoded.header, decoded.message) == bytes);
+  for (Version version = oldest_site_version; version <= site_version; ++version) {
+    for (const auto& [name, bytes] : sample_site_messages(version)) {
+      lines[fmt::format("{}.{}", version, name)] = golden::hex(bytes);
+      const auto decoded = decode_site_message(bytes).value();
+      CHECK(encode_site_message(decoded.header, decoded.message, decoded.version) == bytes);
+    }
   }
   golden::compare(golden::load("site_messages.txt"), lines);
 }

@@ -45,7 +45,7 @@ struct SitesHistory {
   void cut(Duration length) {
     for (const Route route : ending.linkage.links) ending.linkage.cuts.push_back({route, now, now + length});
   }
-  void suspend() {
+  void unlink() {
     for (Linkage::Period& period : ending.linkage.awaited) period.until = now;
   }
 
@@ -158,10 +158,10 @@ TEST_CASE_FIXTURE(SitesHistory, "the later of two sites' overwrites wins") {
   CHECK(read(0, {earlier, later}) == "overwrite");
 }
 
-TEST_CASE_FIXTURE(SitesHistory, "a suspension does not excuse the return of a deleted value") {
+TEST_CASE_FIXTURE(SitesHistory, "a missing link does not excuse the return of a deleted value") {
   const OpId value = put(0);
   exchange();
-  suspend();
+  unlink();
   remove(1);
   CHECK(read(0, {value}) == "");
   CHECK(read(1, {value}) == "reads");
@@ -186,14 +186,14 @@ TEST_CASE_FIXTURE(SitesHistory, "a late attempt is excused only until the sites 
   CHECK(read(0, {value}) == "crossing");
 }
 
-TEST_CASE_FIXTURE(SitesHistory, "a touch at another site loses only across a suspension") {
+TEST_CASE_FIXTURE(SitesHistory, "a touch at another site loses only without a link") {
   const OpId value = add(0, {.kind = Op::Kind::put, .ttl = 10s});
   exchange();
   add(0, {.kind = Op::Kind::touch, .ttl = 1h, .found = true});
   std::string absence = "expiry";
   SUBCASE("the link is only slow") {}
-  SUBCASE("it is suspended") {
-    suspend();
+  SUBCASE("it is removed") {
+    unlink();
     absence = "";
   }
   now = now + 1min;

@@ -464,7 +464,8 @@ TEST_CASE_FIXTURE(PullScene, "a chunk that the source has lost is reported until
   run_for(20s);
   fill(0, 50, 10, 1);
   const auto waited = request<port::LinkWaitReply>(1, port::LinkWaitRequest{}).value();
-  CHECK(waited.pending.at(0).problem.contains("'key 0' in bucket 'b'"));
+  CHECK(waited.pending.at(0).key == named(0).bytes);
+  CHECK_FALSE(waited.pending.at(0).problem.contains("key 0"));
   CHECK(verify().differing == 1);
 
   write(0, named(0), "small");

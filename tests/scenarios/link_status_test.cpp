@@ -58,7 +58,7 @@ TEST_CASE_FIXTURE(WatchedLink, "both sites report a cut link, suspend it once, a
   mend_all();
   run_for(30s);
   CHECK((is(0, State::running) && is(1, State::running)));
-  CHECK(status(0).epoch.value == before.value + 2);
+  CHECK(status(0).epoch.value == before.value + 4);  // it was also closed and opened
   CHECK(problems() == "");
 }
 
@@ -105,7 +105,7 @@ TEST_CASE("a node that has been away suspends no link that works") {
   }
 }
 
-TEST_CASE_FIXTURE(WatchedLink, "the status names a node that alone cannot reach the source") {
+TEST_CASE_FIXTURE(WatchedLink, "other nodes pull for one that alone cannot reach the source, and the status names it") {
   world(1).call_site = [pass = world(1).call_site](HostIndex caller, port::SiteCall call, Host::SiteAnswered answered) {
     pass(caller, std::move(call), [caller, answered = std::move(answered)](Result<Bytes> answer) {
       if (caller == 2) answer = fail(ErrorCode::unavailable, "no route");
@@ -113,11 +113,15 @@ TEST_CASE_FIXTURE(WatchedLink, "the status names a node that alone cannot reach 
     });
   };
   run_for(20s);
-  const std::string problem = status(1).links.at(0).problem;
-  CHECK_MESSAGE((problem.starts_with("only at node '") && problem.ends_with("2': no route")), problem);
+  for (std::size_t key = 0; key < 30; ++key) put(0, key);
+  CHECK(wait({0, 1}, 5s));
+  CHECK(is(1, State::running));
+  CHECK(status(1).links.at(0).silent_nodes.ends_with("2'"));
   isolate(1);
   run_for(40s);
-  CHECK_FALSE(status(1).links.at(0).problem.starts_with("only at"));
+  CHECK(is(1, State::down));
+  CHECK(status(1).links.at(0).silent_nodes == "");
+  CHECK(problems() == "");
 }
 
 TEST_CASE_FIXTURE(WatchedLink, "reclaiming suspends only a link that lags") {

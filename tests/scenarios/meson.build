@@ -21,7 +21,8 @@ subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_
   'falsified_histories', 'falsified_pages', 'file_damage_scenario', 'idle_scenario', 'listing_scenario', 'load_scenario',
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
   'idempotency_scenario', 'events_scenario', 'homes_scenario', 'reconcile_scenario', 'zones_scenario', 'falsified_sites',
-  'feed_scenario', 'link_status', 'link_pull', 'blackout_scenario', 'explorer']
+  'feed_scenario', 'link_status', 'link_pull', 'blackout_scenario', 'explorer', 'link_safety', 'switchover',
+  'sites_explorer']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',
@@ -33,7 +34,8 @@ endforeach
 by_subject = executable('by_subject', sources, link_with: paxos_histories, dependencies: [sim, fmt, test_main])
 further_suites = {'mutants': 'required', 'explorer': 'required', 'expiry_scenario': 'expiry', 'safety_scenario': 'health', 'exclusion_scenario': 'admin',
   'placement_scenario': 'admin', 'reconcile_scenario': 'admin', 'users_scenario': 'admin',
-  'homes_scenario': 'sites', 'falsified_sites': 'sites', 'link_status': 'sites', 'link_pull': ['sites', 'feed'], 'feed_scenario': 'feed'}
+  'homes_scenario': 'sites', 'falsified_sites': 'sites', 'link_status': 'sites', 'link_pull': ['sites', 'feed'], 'feed_scenario': 'feed',
+  'link_safety': 'sites', 'switchover': 'sites', 'sites_explorer': ['required', 'sites']}
 foreach subject : subjects
   test(subject.replace('_', ' '), by_subject, timeout: 1800,
     args: '--source-file=*/@0@_test.cpp'.format(subject),

@@ -98,7 +98,7 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
       FAIL_CHECK(violation.rule << ": " << violation.what << "; replay it with: kvsim --sites --seed " << seed);
   }
   MESSAGE("\n" << coverage.text());
-  CHECK(kinds.size() == static_cast<std::size_t>(FaultKind::promotion) + 1 - fault_kinds);
+  CHECK(kinds.size() == static_cast<std::size_t>(FaultKind::wrong_answers) + 1 - fault_kinds);
   paths.erase("comparison_outdated");  // a race, which so few seeds may miss
   for (const auto& path : paths) CHECK_MESSAGE(path.second > 0, std::string(path.first));
   for (const Bound& bound : site_bounds) check_bound(coverage, bound);

@@ -46,7 +46,7 @@ foreach priority, subjects : {
         'link_commands', 'local_cluster', 'log_engine', 'manual', 'metrics', 'migrating', 'moving', 'node_leaves', 'one_node',
         'openapi', 'operator', 'optimise', 'other_kind', 'phpredis', 'placement', 'ports', 'proxy', 'python',
         'python_collections', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import',
-        'redis_types', 'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'terminal', 'traffic', 'tutorial',
+        'redis_types', 'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'switchover', 'terminal', 'traffic', 'tutorial',
         'users', 'watch', 'watch_and_lock', 'zone_clients'],
 }
   foreach name : subjects

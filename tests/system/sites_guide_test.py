@@ -54,12 +54,11 @@ class SitesGuide(sites_harness.SitesTest):
             self.assertRegex(self.run_block(ask, succeeds=False), r"atomic writes of the last \d+ s")
             self.run_block(force)
             east.call("atomic.put", "owner", "east", {})
-            east.kvcli("link", "suspend", "west")
-        harness.wait_until(lambda: "NOT_HOME" in west.kvcli("atomic", "put", "probe", "v", code=None).stderr,
+        harness.wait_until(lambda: "discarded atomic writes" in west.kvcli("status", code=None).stdout,
                            "west hears of the new homes")
-        west.kvcli("export", self.root / "late.jsonl")
-        self.assertIn('"discarded"', (self.root / "late.jsonl").read_text())
-        east.kvcli("link", "resume", "west")
+        self.run_block(*blocks("Discarded writes"))
+        self.assertRegex((self.root / "discarded.jsonl").read_text(), r'/late@\d+.*"discarded"')
+        harness.wait_until(lambda: "discarded" not in west.kvcli("status", code=None).stdout, "the warning ends")
         self.run_block(*blocks("Failback"))
         self.assertEqual(east.values("plain"), ["kept"])
         self.assertEqual(west.call("atomic.get", "owner", {})[b"value"], b"east")

@@ -71,7 +71,7 @@ void Suspensions::watch(const std::vector<port::LinkStatus>& links, Instant now,
     if (link.suspended) suspended_since_[title] = was_suspended ? before.at(title) : now;
     if (link.suspended && !was_suspended) {
       out.notice(port::NoticeKind::link_suspended, port::Severity::warning, {},
-                 title + " is suspended: garbage no longer waits for it");
+                 title + " is suspended: tombstones no longer wait for it");
       early_repair_.hurry(now);
     } else if (was_suspended && !link.suspended) {
       out.notice(port::NoticeKind::link_resumed, port::Severity::info, {}, title + " is no longer suspended");

@@ -68,8 +68,9 @@ void PolicyRequests::on_client(port::ClientToken client, port::PolicyRequest req
     admitted =
         fail(ErrorCode::overloaded, "too many changes of users or buckets are waiting at this node; retry later");
   if (!admitted) return out.answer(client, port::Failure{.error = std::move(admitted.error()), .acked = {}});
+  if (request.requester) request.author = request.requester->name;
   orders_.push_back({client, std::move(request.change), view.now + request.timeout.value_or(policy_timeout),
-                     std::move(request.requester)});
+                     std::move(request.requester), std::move(request.author)});
 }
 
 void PolicyRequests::propose(const port::View& view, port::Outbox& out) {
@@ -118,6 +119,10 @@ void PolicyRequests::conclude(Result<bool> changed, const port::View& view, port
   ensure(!orders_.empty(), "an order stays first while its proposal is open");
   const port::ClientToken client = orders_.front().client;
   const Instant deadline = std::min(orders_.front().deadline, view.now + confirmation_timeout);
+  if (changed.value_or(false)) {
+    authored_ = roster_.book.epoch();
+    author_ = orders_.front().author;
+  }
   orders_.pop_front();
   proposal_.reset();
   if (!changed) return out.answer(client, port::Failure{.error = std::move(changed.error()), .acked = {}});

@@ -33,12 +33,16 @@ class PolicyRequests {
   void on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out);
   void after_step(const port::View& view, port::Outbox& out);
 
+  /// Returns who has asked for the last change that this node has proposed, if its ring is later than `epoch`.
+  std::string author_since(Epoch epoch) const { return authored_ > epoch ? author_ : std::string(); }
+
  private:
   struct Order {
     port::ClientToken client;
     ring::PolicyChange change;
     Instant deadline;
     std::optional<ring::Requester> requester;
+    std::string author;
   };
   /// The ring proposed for the first order.
   struct Proposal {
@@ -66,6 +70,8 @@ class PolicyRequests {
   std::deque<Order> orders_;
   std::optional<Proposal> proposal_;
   std::vector<Decided> decided_;
+  Epoch authored_;
+  std::string author_;
   topology::ChangeTickets tickets_{topology::ChangeTickets::Owner::policy};
   std::optional<port::Ticket> timer_;
 };

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "gateway/guard/policy_audit.hpp"
 #include "gateway/operation/names.hpp"
 
 namespace starling::gateway {
@@ -24,18 +25,6 @@ std::string summary_of(const ring::BucketChange& change) {
   return text;
 }
 
-/// Returns the user's name and grants, as in "shop write=carts monitor".
-std::string summary_of(const ring::User& user) {
-  std::string text = user.name;
-  for (const UserRole& role : user_roles)
-    if (user.grants.*role.granted) text.append(" ").append(role.name);
-  if (user.grants.write_all) text += " write_all";
-  if (user.grants.read_all) text += " read_all";
-  for (const Bytes& bucket : user.grants.write) text.append(" write=").append(bucket);
-  for (const Bytes& bucket : user.grants.read) text.append(" read=").append(bucket);
-  return text;
-}
-
 std::string summary_of(const ring::SitesChange& change) {
   std::string text = change.name;
   if (change.scope == ring::SitesChange::Scope::link) text += " direction=from";
@@ -50,7 +39,11 @@ std::vector<std::string> link_arguments(const port::ClientRequest& request) {
   if (const auto* add = std::get_if<port::LinkAddRequest>(&request)) {
     words.push_back(add->name);
     if (!add->home.empty()) words.push_back("home=" + add->home);
+    if (add->force) words.emplace_back("force");
     for (const std::string& address : add->endpoint.addresses) words.push_back(address);
+  } else if (const auto* resume = std::get_if<port::LinkResumeRequest>(&request)) {
+    words.push_back(summary_of(ring::SitesChange{.name = resume->name, .scope = resume->scope}));
+    if (resume->force) words.emplace_back("force");
   } else if (const auto* verify = std::get_if<port::LinkVerifyRequest>(&request)) {
     words.push_back(verify->name);
     if (verify->repair) words.emplace_back("repair");
@@ -71,7 +64,7 @@ std::string audit_subject(const Action& action) {
   if (const auto* policy = std::get_if<port::PolicyRequest>(&direct->request)) {
     const ring::PolicyChange& change = policy->change;
     if (change.sites) return summary_of(*change.sites);
-    return change.kind == ring::PolicyChange::Kind::set_bucket ? summary_of(change.bucket) : summary_of(change.user);
+    return change.kind == ring::PolicyChange::Kind::set_bucket ? summary_of(change.bucket) : grants_of(change.user);
   }
   std::vector<std::string> words = link_arguments(direct->request);
   if (const auto* init = std::get_if<port::InitRequest>(&direct->request))

@@ -1,7 +1,10 @@
 #include "gateway/guard/conceal.hpp"
 
+#include <fmt/format.h>
+
 #include <utility>
 
+#include "base/printable.hpp"
 #include "base/secret_box.hpp"
 
 namespace starling::gateway {
@@ -11,9 +14,20 @@ namespace {
 /// The core's cursors begin with their version, a small number.
 constexpr char encrypted_cursor_mark = '\xec';
 
+/// Adds the key that a link's problem is about, for a caller who may read it.
+void name_keys(auto& links, Guard& guard) {
+  for (auto& link : links)
+    if (const auto key = ring::Key::from_bytes(link.key); key && guard.may_read(key->bucket()))
+      link.problem += fmt::format(" (the key '{}' in bucket '{}')", printable(key->key()), printable(key->bucket()));
+}
+
 }  // namespace
 
 void conceal(const Gateway& gateway, Guard& guard, const Method& method, Outcome& outcome) {
+  if (method.permission == Permission::monitor) {
+    if (auto* status = std::get_if<port::StatusReply>(&outcome)) name_keys(status->links, guard);
+    if (auto* progress = std::get_if<port::LinkWaitReply>(&outcome)) name_keys(progress->pending, guard);
+  }
   if (gateway.access.mode() == SecurityMode::open) return;
   if (auto* page = std::get_if<port::ScanReply>(&outcome)) {
     // The cursor of one collection names no key outside it.

@@ -32,6 +32,7 @@ Action decode_site_call(Arguments& arguments, Options&) {
 template <bool update>
 Action decode_link_add(Arguments& arguments, Options&) {
   port::LinkAddRequest request{.name = read_site_name(arguments), .update = update};
+  request.force = arguments.flag(protocol::force_link);
   request.home = arguments.bytes(protocol::first_home);
   port::SiteEndpoint& endpoint = request.endpoint;
   endpoint.addresses = read_strings(arguments, protocol::site_addresses, "an address");
@@ -44,12 +45,22 @@ Action decode_link_add(Arguments& arguments, Options&) {
   return op::Direct{std::move(request)};
 }
 
+ring::SitesChange::Scope read_scope(Arguments& arguments, ring::SitesChange::Scope standard) {
+  using Scope = ring::SitesChange::Scope;
+  if (!arguments.has(protocol::link_direction)) return standard;
+  return arguments.bytes(protocol::link_direction) == "from" ? Scope::link : Scope::consumer;
+}
+
+Action decode_link_resume(Arguments& arguments, Options& options) {
+  return op::Direct{port::LinkResumeRequest{.name = read_site_name(arguments),
+                                            .scope = read_scope(arguments, ring::SitesChange::Scope::both),
+                                            .force = arguments.flag(protocol::force_link),
+                                            .timeout = options.timeout}};
+}
+
 template <ring::SitesChange::Kind kind, ring::SitesChange::Scope scope = ring::SitesChange::Scope::both>
 Action decode_sites_change(Arguments& arguments, Options& options) {
-  using Scope = ring::SitesChange::Scope;
-  ring::SitesChange change{.kind = kind, .name = read_site_name(arguments), .scope = scope};
-  if (arguments.has(protocol::link_direction))
-    change.scope = arguments.bytes(protocol::link_direction) == "from" ? Scope::link : Scope::consumer;
+  ring::SitesChange change{.kind = kind, .name = read_site_name(arguments), .scope = read_scope(arguments, scope)};
   change.user = arguments.bytes(protocol::consumer_user);
   return op::Direct{port::PolicyRequest{ring::policy_change(std::move(change)), options.timeout}};
 }
@@ -83,7 +94,7 @@ std::span<const Handler> link_handlers() {
       {protocol::method("link.add"), decode_link_add<false>},
       {protocol::method("link.set"), decode_link_add<true>},
       {protocol::method("link.suspend"), decode_sites_change<Edit::pause>},
-      {protocol::method("link.resume"), decode_sites_change<Edit::resume>},
+      {protocol::method("link.resume"), decode_link_resume},
       {protocol::method("link.remove"), decode_sites_change<Edit::remove>},
       {protocol::method("link.wait"), decode_link_wait},
       {protocol::method("link.verify"), decode_link_verify},

@@ -67,6 +67,7 @@ std::span<const Handler> node_handlers() {
       {protocol::method("cluster.reclaim"), decode_as<op::Reclaim>, pack_reclaimed},
       {protocol::method("node.health"), decode_as<op::Ping>},
       {protocol::method("node.ready"), decode_ready},
+      {protocol::method("node.home"), decode_ready},
       {protocol::method("node.metrics"), decode_as<op::Metrics>},
       {protocol::method("node.documents"), decode_as<op::Ping>},
   };

@@ -19,8 +19,8 @@ namespace starling::gateway::redis {
 namespace {
 
 /// Clients send these to find out what kind of server they have, and expect Redis's own error from a simple one.
-constexpr auto probing_commands = std::to_array<std::string_view>(
-    {"acl", "cluster", "memory", "module", "readonly", "readwrite", "role", "sentinel"});
+constexpr auto probing_commands =
+    std::to_array<std::string_view>({"acl", "cluster", "memory", "module", "readonly", "readwrite", "sentinel"});
 
 std::vector<Command> all_commands() {
   using enum Command::Kind;
@@ -53,6 +53,7 @@ std::vector<Command> all_commands() {
       {.name = "hello", .arity = -1, .kind = login, .answer = own::hello},
       {.name = "select", .arity = 2, .kind = select, .answer = own::select},
       {.name = "ping", .arity = -1, .kind = local, .answer = own::ping},
+      {.name = "role", .arity = 1, .kind = local, .answer = own::role},
       {.name = "echo", .arity = 2, .kind = local, .answer = own::echo},
       {.name = "time", .arity = 1, .kind = local, .answer = own::time},
       {.name = "client", .arity = -2, .kind = local, .answer = own::client},

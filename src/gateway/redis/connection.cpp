@@ -69,7 +69,7 @@ Bytes greeting(const Connection& connection) {
       {"proto", resp::integer(std::to_underlying(connection.version))},
       {"id", resp::integer(connection.id)},
       {"mode", resp::bulk("standalone")},
-      {"role", resp::bulk("master")},
+      {"role", resp::bulk(connection.is_master() ? "master" : "replica")},
       {"modules", resp::array(0)},
   });
   Bytes reply = resp::map(connection.version, fields.size());
@@ -116,6 +116,13 @@ Result<Bytes> hello(Connection& connection, const Words& words) {
   connection.name = std::move(name);
   connection.version = static_cast<resp::Version>(*version);
   return greeting(connection);
+}
+
+/// A site has no one address, and no offset.
+Result<Bytes> role(Connection& connection, const Words&) {
+  if (connection.is_master()) return resp::array(3) + resp::bulk("master") + resp::integer(0) + resp::array(0);
+  return resp::array(5) + resp::bulk("slave") + resp::bulk("") + resp::integer(0) + resp::bulk("connected") +
+         resp::integer(0);
 }
 
 Result<Bytes> select(Connection& connection, const Words& words) {

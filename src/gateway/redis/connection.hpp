@@ -27,6 +27,8 @@ struct Connection {
   int database{};
   Bytes name{};
 
+  /// Returns whether this site writes the selected database. Otherwise it has the role of a replica.
+  bool is_master() const { return server.gateway.access.is_home_of(bucket_of(database)); }
   /// Fails with a refusal, since Redis takes keys of any length.
   Result<ring::Key> key(BytesView key_name) const {
     auto made = ring::Key::make_atomic(bucket_of(database), key_name);
@@ -48,7 +50,7 @@ std::unexpected<Error> unknown_subcommand(const Words& words, std::string_view k
 using Answer = Result<Bytes>(Connection& connection, const Words& words);
 
 namespace connection_commands {
-Answer auth, hello, select, client, ping, echo, time, config, command, acknowledge;
+Answer auth, hello, role, select, client, ping, echo, time, config, command, acknowledge;
 }
 
 }  // namespace starling::gateway::redis

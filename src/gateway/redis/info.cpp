@@ -55,7 +55,8 @@ Bytes info_reply(Connection& connection, const Words& words, const std::optional
   add("Memory", "maxmemory:0\r\nmaxmemory_policy:noeviction\r\n", memory_figures(server.usage));
   add("Persistence", "loading:0\r\n");
   add("Stats", "", traffic_figures(server));
-  add("Replication", "role:master\r\nconnected_slaves:0\r\n");
+  add("Replication", connection.is_master() ? "role:master\r\nconnected_slaves:0\r\n"
+                                            : "role:slave\r\nslave_read_only:1\r\nconnected_slaves:0\r\n");
   add("Cluster", "cluster_enabled:0\r\n");
   if (keyspace) add("Keyspace", *keyspace);
   return resp::verbatim(connection.version, text);

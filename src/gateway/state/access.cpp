@@ -24,9 +24,9 @@ Account account_of(const ring::User& user) {
 }  // namespace
 
 std::string_view name_of(AuditEvent::Kind kind) {
-  constexpr std::array names{"login_failed", "token_exposed", "denied",    "logged_out", "requested", "succeeded",
-                             "failed",       "limited",       "logged_in", "scan",       "export",    "backup",
-                             "restore",      "import",        "clear",     "flush"};
+  constexpr std::array names{"login_failed", "token_exposed",  "denied",  "logged_out", "requested", "succeeded",
+                             "failed",       "policy_changed", "limited", "logged_in",  "scan",      "export",
+                             "backup",       "restore",        "import",  "clear",      "flush"};
   return names.at(std::to_underlying(kind));
 }
 
@@ -36,7 +36,8 @@ bool Access::set_mode(SecurityMode mode) {
   return true;
 }
 
-bool Access::set_policy(const ring::Policy& policy) {
+bool Access::set_policy(const ring::Policy& policy, ClusterId cluster) {
+  cluster_ = cluster;
   if (policy == policy_) return false;
   if (former_owners_.size() > 4 * ring::users_max) former_owners_.clear();
   for (const ring::User& user : policy_.users)

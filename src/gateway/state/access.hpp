@@ -39,7 +39,8 @@ struct AuditEvent {
     requested,      ///< an administrative action begins; no result follows if its connection closes first
     succeeded,
     failed,
-    limited,  ///< a user has reached a limit
+    policy_changed,  ///< at every node; only the one that was asked knows the user
+    limited,         ///< a user has reached a limit
     // The rest is ordinary use.
     logged_in,
     scan,        ///< a listing of keys, or of the values under a prefix
@@ -86,7 +87,7 @@ class Access {
   /// Each setter returns whether anything changed.
   bool set_mode(SecurityMode mode);
   /// Call it with the first ring and with every later one.
-  bool set_policy(const ring::Policy& policy);
+  bool set_policy(const ring::Policy& policy, ClusterId cluster = {});
   /// Sets the hashes of the tokens that are derived from the cluster keys.
   bool set_key_tokens(std::vector<TokenHash> hashes);
 
@@ -101,6 +102,8 @@ class Access {
   bool runs_programs() const { return policy_.allows(ring::Feature::redis_programs); }
   const auto& buckets() const { return policy_.buckets; }
   const ring::Policy& policy() const { return policy_; }
+  /// Returns whether this site writes the bucket's atomic keys.
+  bool is_home_of(BytesView bucket) const { return policy_.sites.homes.of(bucket).is_open_at(cluster_); }
   bool has_atomic_items() const { return has_atomic_items_; }
   bool has_atomic_items(BytesView bucket) const {
     return has_atomic_items_ && policy_.defaults_of(bucket).atomic_items;
@@ -117,6 +120,7 @@ class Access {
  private:
   SecurityMode mode_ = SecurityMode::open;
   ring::Policy policy_;
+  ClusterId cluster_;
   bool has_atomic_items_{};
   std::vector<Account> accounts_;  ///< in the order of `policy_.users`
   std::vector<TokenHash> key_tokens_;

@@ -1,6 +1,7 @@
 #include "health/judge/links.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "membership/node_names.hpp"
@@ -20,7 +21,10 @@ void add_link_report(const wire::LinkReport& report, port::LinkStatus& link) {
   // Two members that disagree about who is reachable report on the same partitions.
   link.partitions_unreported -= std::min(link.partitions_unreported, report.partitions);
   link.differing_buckets.insert(report.differing_buckets.begin(), report.differing_buckets.end());
-  if (link.problem.empty() || report.refused) link.problem = report.problem;
+  if (link.problem.empty() || report.refused) {
+    link.problem = report.problem;
+    link.key = report.key;
+  }
 
   if (lags(link)) link.state = std::max(link.state, State::behind);
   if (link.partitions_behind > 0) link.state = std::max(link.state, State::catching_up);
@@ -29,13 +33,17 @@ void add_link_report(const wire::LinkReport& report, port::LinkStatus& link) {
 
 /// Adds the reports of all members. A problem that only some of them have, such as a missing route, names those.
 void add_link_reports(const Roster& roster, Instant now, port::LinkStatus& link) {
-  std::vector<NodeId> troubled;
+  std::vector<NodeId> troubled, replaced;
   bool works_somewhere = false;
   for (const ring::Member& member : roster.ring().members()) {
     const wire::Reach* reach = roster.reaches.report_of(member.id, now);
     if (reach == nullptr) continue;
     for (const wire::LinkReport& report : reach->links) {
-      if (report.name != link.name || report.consumer != link.is_consumer() || report.partitions == 0) continue;
+      if (report.name != link.name || report.consumer != link.is_consumer()) continue;
+      link.has_discarded |= report.has_discarded;
+      if (std::abs(report.skew_ms) > std::abs(link.skew_ms)) link.skew_ms = report.skew_ms;
+      if (report.partitions == 0 && report.silent_ms > 0) replaced.push_back(member.id);
+      if (report.partitions == 0) continue;
       add_link_report(report, link);
       if (member.id == roster.self) link.own = report;
       if (!report.problem.empty()) troubled.push_back(member.id);
@@ -44,6 +52,7 @@ void add_link_reports(const Roster& roster, Instant now, port::LinkStatus& link)
   }
   if (works_somewhere && !troubled.empty())
     link.problem = "only at " + membership::names_of(roster.membership, troubled) + ": " + link.problem;
+  if (works_somewhere && !replaced.empty()) link.silent_nodes = membership::names_of(roster.membership, replaced);
   if (!link.lag_ms) link.state = std::max(link.state, port::LinkStatus::State::catching_up);
 }
 

@@ -17,6 +17,11 @@ bool can_report(NodeId node, const port::View& view) {
 
 }  // namespace
 
+bool Reaches::is_impaired() const {
+  const auto is_silent = [](const wire::LinkReport& link) { return link.silent_ms > 0; };
+  return !recovering_.empty() || !own_.limitation.empty() || std::ranges::any_of(own_.links, is_silent);
+}
+
 wire::Reach Reaches::report(const port::View& view, bool reply_wanted, std::uint64_t survey) {
   reported_impairment_ |= is_impaired();
   const auto missed = unreachable_members(view.ring, view.peers);

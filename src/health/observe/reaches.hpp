@@ -70,7 +70,7 @@ class Reaches {
   wire::Reach report(const port::View& view, bool reply_wanted, std::uint64_t survey = 0);
   void send_with_events(NodeId to, wire::Reach message, port::Outbox& out) const;
   std::set<NodeId> send_to_all(const wire::Reach& message, const port::View& view, port::Outbox& out) const;
-  bool is_impaired() const { return !recovering_.empty() || !own_.limitation.empty(); }
+  bool is_impaired() const;
   std::uint64_t own_lost_rows(Instant now) const { return now < lost_rows_until_ ? lost_rows_ : 0; }
 
   NodeId self_;

@@ -81,10 +81,23 @@ void add_garbage(const port::View& view, port::StatusReply& status) {
     replaced = {"member", names + " to return, a disk to run short, or 'kvcli reclaim'"};
   }
   for (const port::LinkStatus& link : status.links) {
-    if (link.suspended || link.state == port::LinkStatus::State::running) continue;
-    GarbageWait& wait = link.is_consumer() ? tombstones : expired;
-    wait = {"link", link.title() + " to catch up; 'kvcli reclaim' suspends it, and frees them without waiting"};
+    const bool is_site = link.direction != port::LinkStatus::Direction::feed;
+    const bool works = link.state == port::LinkStatus::State::running;
+    if (link.is_consumer() && !link.suspended && !works)
+      tombstones = {"link", link.title() + " to catch up; 'kvcli reclaim' suspends it, and frees them without waiting"};
+    if (is_site && !works)
+      expired = {"link",
+                 fmt::format("{}, whose site may have extended them; if that site is lost for good, 'kvcli link "
+                             "remove {}' frees them",
+                             link.title(), link.name)};
   }
+  const ring::Sites& sites = ring.policy().sites;
+  if (const ClusterId home = sites.homes.others.site;
+      sites.find_consumer(home) != nullptr && sites.find_link(home) == nullptr)
+    expired = {"link",
+               fmt::format("a link from site '{0}', which has taken over and may have extended them: add one, or "
+                           "run 'kvcli link remove {0}'",
+                           sites.name_of(home))};
   if (!ring.settled()) tombstones = expired = {"ring_change", "the ring change to end"};
   if (!awaited.empty()) tombstones = expired = hints = wait_for_members(awaited, ring, status);
 

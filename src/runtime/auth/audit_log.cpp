@@ -32,6 +32,7 @@ std::string escape_layout(std::string json) {
 
 bool is_administrative_change(const gateway::AuditEvent& event) {
   using enum gateway::AuditEvent::Kind;
+  if (event.kind == policy_changed) return true;
   if (event.kind != requested && event.kind != succeeded && event.kind != failed) return false;
   const protocol::Method* method = protocol::find_method(event.method);
   return method != nullptr && method->writes();

@@ -1,4 +1,5 @@
 #include "runtime/auth/user_access.hpp"
+#include "gateway/guard/policy_audit.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -27,7 +28,12 @@ void UserAccess::set_limits(const Settings& settings, std::size_t connections) {
 }
 
 bool UserAccess::update() {
-  return std::exchange(epoch_, node_.epoch()) != node_.epoch() && gateway_.access.set_policy(node_.policy());
+  const Epoch before = std::exchange(epoch_, node_.epoch());
+  if (before == epoch_) return false;
+  if (before != Epoch())
+    gateway::audit_policy_change(gateway_.access, node_.policy(), node_.cluster_id(),
+                                 node_.policy_author_since(before));
+  return gateway_.access.set_policy(node_.policy(), node_.cluster_id());
 }
 
 bool UserAccess::tick(Instant now) {

@@ -352,7 +352,7 @@ std::vector<Key> healing_keys() {
           "latency of small requests."),
       key(
           "link.suspend_after", DurationForm{5s, year}, [](auto& s) -> auto& { return s.link.suspend_after; },
-          "A link or feed consumer that lags by this much is suspended, so that garbage no longer waits for it."),
+          "A link or feed consumer that lags by this much is suspended, so that no tombstone waits for it."),
   });
 }
 

@@ -15,6 +15,8 @@ constexpr Duration avoidance_time = 30s;
 constexpr Duration unused_after = 20s;
 /// For a node that answers greetings and nothing else. Its own timeouts should end a call long before.
 constexpr Duration answer_timeout = 90s;
+/// Holds the answer to a greeting, and an error.
+constexpr std::size_t short_answer_bytes_max = 64 * 1024;
 
 /// Returns whether another node, or a new connection, may not have this error.
 bool is_fault_of_node(ErrorCode code) {
@@ -23,7 +25,9 @@ bool is_fault_of_node(ErrorCode code) {
          code == wrong_cluster;
 }
 
-Result<Bytes> payload_of(const client::Connection::Answer& answer) {
+Result<Bytes> payload_of(const client::Connection::Answer& answer, std::size_t bytes_max) {
+  if (answer.content.rest().size() > bytes_max + short_answer_bytes_max)
+    return fail(ErrorCode::malformed, "the other site's answer is too long for its request");
   if (answer.failed) return std::unexpected(client::decode_node_error(answer.content));
   wire::Reader result = answer.content;
   Bytes payload(result.bytes());
@@ -57,6 +61,7 @@ std::unique_ptr<client::Endpoint> SiteClient::new_endpoint(const HostPort& addre
   auto endpoint =
       std::make_unique<client::Endpoint>(loop_, listener, site_.credentials, address, given, "starling-link", timeout_);
   endpoint->set_connect_timeout(timeout_);  // it takes three round trips, perhaps on a congested link
+  endpoint->limit_answers(short_answer_bytes_max);
   return endpoint;
 }
 
@@ -64,7 +69,8 @@ void SiteClient::start(port::SiteCall call) {
   const Instant now = client::Loop::now();
   if (call.route.elsewhere) avoid(choose());
   if (++last_msgid_ == 0) ++last_msgid_;  // zero is the greeting's
-  calls_.emplace(last_msgid_, Call{call.ticket, std::move(call.payload), call.route.wait, now});
+  calls_.emplace(last_msgid_,
+                 Call{call.ticket, std::move(call.payload), call.route.wait, now, call.route.answer_bytes_max});
   if (choose() == nullptr) tick_connections(now);
   send_waiting_calls();
 }
@@ -137,6 +143,14 @@ void SiteClient::send_waiting_calls() {
     const Bytes payload = std::move(call.payload);
     endpoint->send(msgid, client::Request(protocol::method("link.call"), {BytesView(payload)}));
   }
+  limit_answers(*endpoint);
+}
+
+void SiteClient::limit_answers(client::Endpoint& endpoint) const {
+  std::size_t most = 0;
+  for (const auto& [msgid, call] : calls_)
+    if (call.asked == &endpoint) most = std::max(most, call.answer_bytes_max);
+  endpoint.limit_answers(most + short_answer_bytes_max);
 }
 
 Result<> SiteClient::check_progress(const Call& call, Instant now) const {
@@ -182,9 +196,10 @@ void SiteClient::on_usable(client::Endpoint&) { send_waiting_calls(); }
 void SiteClient::on_answer(client::Endpoint& endpoint, const client::Connection::Answer& answer) {
   const auto call = calls_.find(answer.msgid);
   if (call == calls_.end() || call->second.asked != &endpoint) return;
-  Result<Bytes> payload = payload_of(answer);
+  Result<Bytes> payload = payload_of(answer, call->second.answer_bytes_max);
   if (!payload && is_fault_of_node(payload.error().code)) avoid(&endpoint);
   finish(call, std::move(payload));
+  limit_answers(endpoint);
 }
 
 void SiteClient::on_unusable(client::Endpoint& endpoint, const std::string& why) {

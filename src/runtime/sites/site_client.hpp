@@ -45,6 +45,7 @@ class SiteClient final : private client::Endpoint::Listener {
     Bytes payload;  ///< until it is sent
     Duration wait;
     Instant began;
+    std::size_t answer_bytes_max{};
     client::Endpoint* asked{};
   };
   using Calls = std::map<std::uint32_t, Call>;  ///< by msgid
@@ -62,6 +63,8 @@ class SiteClient final : private client::Endpoint::Listener {
   void avoid(const client::Endpoint* endpoint);
   void tick_connections(Instant now);
   void send_waiting_calls();
+  /// Lets the connection read no answer that is too long for all of its calls.
+  void limit_answers(client::Endpoint& endpoint) const;
   /// Fails if the call has waited in vain, for a connection or for its answer.
   Result<> check_progress(const Call& call, Instant now) const;
   /// Returns why no node can be asked, with the cause at each given address, and a remedy.

@@ -44,7 +44,7 @@ struct Linkage {
   std::set<Route> links{};
   std::vector<Period> cuts{};     ///< nothing arrived; ordered by their start
   std::vector<Period> waits{};    ///< `link wait` ran, and succeeded; ordered by their end
-  std::vector<Period> awaited{};  ///< all nodes of the sink had the link, and none took it for suspended
+  std::vector<Period> awaited{};  ///< all nodes of the sink had the link
   std::vector<Rollback> rollbacks{};
 };
 

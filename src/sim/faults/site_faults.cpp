@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -79,6 +81,49 @@ Fault promotion(const SiteTerrain& terrain, bool force) {
           .end = [](World&) {}};
 }
 
+Fault site_clock(Choices& choices) {
+  const auto size =
+      std::chrono::ceil<std::chrono::milliseconds>(Draw{choices}.up_to(choices.chance(1, 2) ? Duration(2h) : 30s));
+  const auto by = choices.chance(2, 3) ? size : -size;
+  const auto jump = [](std::chrono::milliseconds way, World& world) {
+    for (HostIndex host = 0; host < world.hosts(); ++host) world.host(host).clock().jump(way);
+  };
+  return {.what = fmt::format("all wall clocks jump by {} ms", by.count()),
+          .mended = "they jump back",
+          .begin = std::bind_front(jump, by),
+          .end = std::bind_front(jump, -by)};
+}
+
+Fault full_site() {
+  const auto ail = [](Ailment ailment, World& world) {
+    for (HostIndex host = 0; host < world.hosts(); ++host) world.host(host).disk().ail(ailment);
+  };
+  return {.what = "all disks are full",
+          .mended = "they have space again",
+          .begin = std::bind_front(ail, Ailment::full),
+          .end = std::bind_front(ail, Ailment::none)};
+}
+
+/// The link in the other direction stays, or each site would become the home.
+Fault relinking(LinkedWorlds& worlds, Route route) {
+  return {.what = fmt::format("an operator removes the link from site {}", route.from),
+          .mended = "the operator adds it again",
+          .begin = [&worlds, route](World&) { worlds.remove(route, [](const Result<>&) {}); },
+          .end = [&worlds, route](World&) { worlds.add(route, [](const Result<>&) {}); }};
+}
+
+Fault wrong_answers(Wan& wan, Route route) {
+  return {.what = fmt::format("many answers of site {} are wrong", route.from),
+          .mended = "no more",
+          .begin = [&wan, route](World&) { wan.falsified.insert(route); },
+          .end = [&wan, route](World&) { wan.falsified.erase(route); }};
+}
+
+bool is_mutual(Route route, const SiteTerrain& terrain) {
+  return std::ranges::count(terrain.links, route) > 0 &&
+         std::ranges::count(terrain.links, Route{route.to, route.from}) > 0;
+}
+
 /// Returns a fault at the site `route.to`, without its times.
 Fault make_site_fault(FaultKind kind, Route route, Choices& choices, LinkedWorlds& worlds, const SiteTerrain& terrain) {
   Fault fault = [&] {
@@ -90,6 +135,10 @@ Fault make_site_fault(FaultKind kind, Route route, Choices& choices, LinkedWorld
       case FaultKind::site_rollback: return site_rollback(worlds, choices.chance(1, 3));
       case FaultKind::suspension: return suspension(worlds, route.from);
       case FaultKind::promotion: return promotion(terrain, choices.chance(1, 5));
+      case FaultKind::site_clock: return site_clock(choices);
+      case FaultKind::full_site: return full_site();
+      case FaultKind::relinking: return relinking(worlds, route);
+      case FaultKind::wrong_answers: return wrong_answers(worlds.wan(), route);
       default: ensure_failed("the fault is one between sites", std::source_location::current());
     }
   }();
@@ -141,6 +190,12 @@ std::vector<Fault> draw_site_faults(Random& random, LinkedWorlds& worlds, const 
   if (random.chance(1, 3)) add_some(FaultKind::suspension, 2);
   if (random.chance(1, 2)) add_some(FaultKind::promotion, 4);
   if (terrain.rolls_back) add(FaultKind::site_rollback, {*terrain.rolls_back, *terrain.rolls_back});
+  if (random.chance(1, 6)) add_some(FaultKind::site_clock, 1);
+  if (random.chance(1, 6)) add_some(FaultKind::full_site, 1);
+  if (random.chance(1, 4)) add_some(FaultKind::wrong_answers, 2);
+  if (const Route route = terrain.links[random.below(terrain.links.size())];
+      is_mutual(route, terrain) && terrain.is_linked && random.chance(1, 4))
+    add(FaultKind::relinking, route);
   return faults;
 }
 

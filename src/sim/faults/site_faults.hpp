@@ -15,6 +15,7 @@ struct SiteTerrain {
   std::optional<SiteIndex> rolls_back{};  ///< this site does, once
   /// Moves a home to the site, by force if the flag is set.
   std::function<void(SiteIndex, bool)> promote{};
+  bool is_linked{};  ///< before the faults begin
 };
 
 /// Returns faults of links and of whole sites, for so long from now on. Each seed leaves some kinds out.

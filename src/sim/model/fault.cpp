@@ -52,6 +52,10 @@ std::string_view name_of(FaultKind kind) {
     case FaultKind::site_rollback: return "site_rollback";
     case FaultKind::suspension: return "suspension";
     case FaultKind::promotion: return "promotion";
+    case FaultKind::site_clock: return "site_clock";
+    case FaultKind::full_site: return "full_site";
+    case FaultKind::relinking: return "relinking";
+    case FaultKind::wrong_answers: return "wrong_answers";
   }
   return "";
 }

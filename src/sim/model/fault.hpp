@@ -67,6 +67,10 @@ enum class FaultKind : std::uint8_t {
   site_rollback,
   suspension,
   promotion,
+  site_clock,
+  full_site,
+  relinking,
+  wrong_answers,
 };
 /// The number of kinds that happen within one cluster.
 inline constexpr std::size_t fault_kinds = static_cast<std::size_t>(FaultKind::replica_count) + 1;

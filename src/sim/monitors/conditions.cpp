@@ -261,7 +261,8 @@ void Conditions::on_fault(FaultKind kind) {
   const bool silences = kind == FaultKind::forgotten_connections || kind == FaultKind::narrow_link;
   for (HostIndex host = 0; host < world_.hosts(); ++host)
     unnoticed_ |= silences && world_.host(host).hello().newest == wire::oldest_version;
-  if (kind == FaultKind::wall_jump) outvoted_.disturb(world_.now() + 2 * delay_max);  // it compares its clock anew
+  if (kind == FaultKind::wall_jump || kind == FaultKind::site_clock)
+    outvoted_.disturb(world_.now() + 2 * delay_max);  // it compares its clock anew
   if (kind != FaultKind::broken_connections && kind != FaultKind::forgotten_connections) return;
   for (auto& [hosts, way] : ways_) way.disturb(world_.now());
   is_calm_.disturb(world_.now() + clocks_heard_within);  // until the nodes have reconnected

@@ -15,7 +15,7 @@ bool may_go_unnoticed(const Fault& copy, const std::map<std::size_t, Fault>& fau
     const Fault& other = entry.second;
     const bool is_harmless = other.kind == duplication || other.kind == reordering || other.kind == drift ||
                              other.kind == loss || other.kind == corruption || other.kind == abort_change ||
-                             (other.kind >= site_cut && other.kind != site_loss);
+                             (other.kind >= site_cut && other.kind != site_loss && other.kind != full_site);
     return &other != &copy && !is_harmless && other.begins <= copy.ends + Grace::suspected &&
            other.ends + Grace::settled >= copy.begins;
   });

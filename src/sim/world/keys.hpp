@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include "format/discarded_writes.hpp"
 #include "format/key.hpp"
 #include "sim/check/history.hpp"
 
@@ -46,6 +47,14 @@ inline std::optional<std::size_t> number_of(const ring::Key& key) {
   for (const char byte : key.key()) place = place * sort_key_bytes.size() + sort_key_bytes.find(byte) + 1;
   const std::size_t number = first_item_key + place - 1;
   return plain_key(number).bytes == key.bytes ? std::optional(number) : std::nullopt;
+}
+
+/// Returns whether a site has stored the key to keep a write of some atomic key or item of a history.
+inline bool keeps_discarded_write(const ring::Key& key) {
+  if (key.bucket() != format::discarded_bucket || key.collection() != format::discarded_collection) return false;
+  BytesView name = key.key().substr(0, key.key().rfind('@'));
+  name.remove_prefix(name.rfind('/') + 1);
+  return History::key_of(name).has_value();
 }
 
 inline std::set<std::size_t> first_keys(std::size_t count) {

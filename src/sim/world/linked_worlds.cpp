@@ -12,7 +12,7 @@ namespace starling::sim {
 namespace {
 
 constexpr Duration command_timeout = 90s;
-constexpr Duration suspension_poll = 20ms;
+constexpr Duration link_poll = 20ms;
 
 /// Returns whether the policy of every ready node has the property.
 bool all_policies(World& world, const std::function<bool(const ring::Sites&)>& has_property) {
@@ -79,8 +79,17 @@ void LinkedWorlds::change(SiteIndex site, ring::SitesChange::Kind kind, SiteInde
 }
 
 void LinkedWorlds::add(Route route, const Done& done) {
-  if (linkage_.links.insert(route).second) watch_suspensions(route, std::nullopt);
-  command(route.to, port::LinkAddRequest{Wan::name_of(route.from), Wan::endpoint_of(route.from)}, done);
+  if (linkage_.links.insert(route).second) watch_link(route, std::nullopt);
+  command(
+      route.to,
+      port::LinkAddRequest{.name = Wan::name_of(route.from), .endpoint = Wan::endpoint_of(route.from), .force = true},
+      done);
+}
+
+void LinkedWorlds::remove(Route route, const Done& done) {
+  using Change = ring::SitesChange;
+  const Change removal{.kind = Change::Kind::remove, .name = Wan::name_of(route.from), .scope = Change::Scope::link};
+  command(route.to, port::PolicyRequest{ring::policy_change(removal)}, done);
 }
 
 void LinkedWorlds::wait(Route route, SiteIndex at, Instant deadline, const Done& done) {
@@ -126,19 +135,17 @@ Result<> LinkedWorlds::resume_paused() {
   return {};
 }
 
-void LinkedWorlds::watch_suspensions(Route route, std::optional<std::size_t> was_awaited) {
-  const bool is_awaited = all_policies(world(route.to), [&](const ring::Sites& known) {
-    const ring::Link* link = known.find_link(Wan::name_of(route.from));
-    return link != nullptr && !link->suspended;
-  });
+void LinkedWorlds::watch_link(Route route, std::optional<std::size_t> was_awaited) {
+  const bool is_awaited = all_policies(
+      world(route.to), [&](const ring::Sites& known) { return known.find_link(Wan::name_of(route.from)) != nullptr; });
   if (is_awaited && !was_awaited) {
     was_awaited = linkage_.awaited.size();
     linkage_.awaited.push_back({route, now()});
   } else if (!is_awaited && was_awaited) {
-    linkage_.awaited[*was_awaited].until = now() - suspension_poll;
+    linkage_.awaited[*was_awaited].until = now() - link_poll;
     was_awaited.reset();
   }
-  agenda_->after(suspension_poll, [=, this] { watch_suspensions(route, was_awaited); });
+  agenda_->after(link_poll, [=, this] { watch_link(route, was_awaited); });
 }
 
 void LinkedWorlds::cut(Route route) {
@@ -156,6 +163,7 @@ void LinkedWorlds::mend(Route route) {
 
 void LinkedWorlds::mend_all() {
   wan_.ways().mend_all();
+  wan_.falsified.clear();
   for (Linkage::Period& one : linkage_.cuts) one.until = std::min(one.until, now());
 }
 

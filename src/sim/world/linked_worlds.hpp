@@ -42,8 +42,9 @@ class LinkedWorlds {
   void command(SiteIndex site, port::ClientRequest request, const Done& done);
   /// Pauses, resumes, suspends or removes the link and the consumer that `site` has for `other`.
   void change(SiteIndex site, ring::SitesChange::Kind kind, SiteIndex other, const Done& done);
-  /// Runs `link add` at the sink.
+  /// These run `link add --force` and `link remove --direction from` at the sink.
   void add(Route route, const Done& done);
+  void remove(Route route, const Done& done);
   /// Runs `link wait` at one end of the link. It fails at the deadline.
   void wait(Route route, SiteIndex at, Instant deadline, const Done& done);
   /// Returns whether all ready nodes at both ends know of the link.
@@ -69,7 +70,7 @@ class LinkedWorlds {
   std::string name_at(SiteIndex site, SiteIndex other);
   void continue_wait(Linkage::Period period, SiteIndex at, Bytes cursor, const Done& done);
   /// Keeps Linkage::awaited up to date. `was_awaited` is the index of the route's current period.
-  void watch_suspensions(Route route, std::optional<std::size_t> was_awaited);
+  void watch_link(Route route, std::optional<std::size_t> was_awaited);
 
   std::shared_ptr<Agenda> agenda_ = std::make_shared<Agenda>();
   Random random_;

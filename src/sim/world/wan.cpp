@@ -1,9 +1,12 @@
 #include "sim/world/wan.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/ensure.hpp"
+#include "wire/site_codec.hpp"
 
 namespace starling::sim {
 
@@ -44,14 +47,31 @@ void Wan::serve(const CallPtr& call) {
 
 void Wan::respond(const CallPtr& call, Result<Bytes> answer) {
   if (!call->answered) return;
-  if (!answer) connections_.erase({call->route, call->caller});
+  ensure(!answer || answer->size() <= call->request.route.answer_bytes_max, "a right answer is never too long");
   const Route back{call->route.to, call->route.from};
+  if (answer && falsified.contains(back) && random_.chance(1, 2)) answer = falsify(*call, *std::move(answer));
+  if (!answer) connections_.erase({call->route, call->caller});
   const Duration delay = answer && delay_of_answer ? delay_of_answer(*answer) : Duration();
   const Instant arrival = transmit(back, answer ? answer->size() : 0) + delay;
   if (!ways_.blocked(back.from, back.to)) call->deadline = arrival + progress_timeout;
   deliver(back, arrival, [call, result = std::move(answer)]() mutable {
     if (call->answered) std::exchange(call->answered, nullptr)(std::move(result));
   });
+}
+
+// A source that lies plausibly could as well delete the data, so these answers can all be recognised.
+Result<Bytes> Wan::falsify(const Call& call, Bytes answer) {
+  switch (random_.below(5)) {
+    case 0: return answer.substr(0, random_.below(answer.size()));
+    case 1: return answer + answer;
+    case 2: return wire::encode_site_message({}, wire::Acknowledged{});
+    case 3:
+      return fail(ErrorCode::connection_lost,
+                  fmt::format("its answer exceeds {} bytes", call.request.route.answer_bytes_max));
+    default:
+      return fail(static_cast<ErrorCode>(random_.below(std::to_underlying(ErrorCode::not_home) + 1)),
+                  Bytes(100'000, '\x1b'));
+  }
 }
 
 void Wan::time_out(const CallPtr& call) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,7 @@ class Wan {
   Duration round_trip = 2ms;
   /// Returns a further delay for an answer with this payload.
   std::function<Duration(BytesView)> delay_of_answer;
+  std::set<Route> falsified;  ///< half the answers that take these ways are replaced by wrong ones
 
  private:
   struct Call {
@@ -50,6 +52,7 @@ class Wan {
   void call(SiteIndex from, HostIndex caller, port::SiteCall request, Host::SiteAnswered answered);
   void serve(const CallPtr& call);
   void respond(const CallPtr& call, Result<Bytes> answer);
+  Result<Bytes> falsify(const Call& call, Bytes answer);
   void time_out(const CallPtr& call);
   /// Returns the node that the caller is connected to, or null if none is ready.
   Host* connect(const Call& call);

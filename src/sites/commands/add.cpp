@@ -6,13 +6,16 @@
 #include <utility>
 
 #include "base/printable.hpp"
-#include "sites/commands/calls.hpp"
 #include "sites/commands/collisions.hpp"
+#include "sites/commands/losses.hpp"
 #include "sites/homes/first_homes.hpp"
 #include "sites/pull/link.hpp"
+#include "sites/runner/calls.hpp"
 
 namespace starling::sites {
 namespace {
+
+constexpr Duration loss_scan_time = 10s;
 
 /// Checks what needs no answer from the other site.
 Result<> check_add_request(const port::LinkAddRequest& request, const ring::Policy& policy) {
@@ -92,11 +95,12 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     if (request_.update && hello.consumer.empty())
       return refuse({ErrorCode::invalid, "it does not know this site as a consumer: run 'kvcli link add' again"});
     if (request_.update) return subscribe({});
-    // Linked sites share all actors, and were checked when their first link was added.
-    const bool is_linked = sites().find_link(source_.id) != nullptr ? !hello.consumer.empty()
-                                                                    : sites().find_consumer(source_.id) != nullptr;
-    if (is_linked) return plan_homes(true);
-    check_for_collisions(local_, source_, hello.seen, on_success(&LinkAddition::plan_homes));
+    const bool has_link = sites().find_link(source_.id) != nullptr;
+    if (has_link && !hello.consumer.empty()) return plan_homes();
+    its_seen_ = hello.seen;
+    // Linked sites share all actors, and were checked for collisions when their first link was added.
+    if (!has_link && sites().find_consumer(source_.id) != nullptr) return count_losses(true);
+    check_for_collisions(local_, source_, hello.seen, on_success(&LinkAddition::count_losses));
   }
 
   void add_warnings(const wire::SiteHelloReply& hello) {
@@ -111,11 +115,25 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
                       printable(bucket), source_.name));
   }
 
-  void plan_homes(const bool& has_compared_all) {
+  void count_losses(const bool& has_compared_all) {
     if (!has_compared_all)
       reply_.warnings.emplace_back(
           "the two clusters have data of the same origin, of which only a sample was compared: run 'kvcli link verify' "
           "once the link has caught up");
+    if (request_.force) return plan_homes();
+    check_losses(local_,
+                 {.other = source_,
+                  .its_seen = std::move(its_seen_),
+                  .is_new = true,
+                  .pulls = true,
+                  .scan_time = loss_scan_time},
+                 [self = shared_from_this()](const Result<>& checked) {
+                   if (!checked) return self->refuse(checked.error());
+                   self->plan_homes();
+                 });
+  }
+
+  void plan_homes() {
     std::optional<ClusterId> chosen;
     if (!request_.home.empty()) chosen = request_.home == source_.name ? source_.id : runner_.ring().cluster();
     homes::plan_homes(runner_, source_, chosen, on_success(&LinkAddition::subscribe));
@@ -151,6 +169,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
   homes::Source source_;
   Callback<port::LinkAddReply> then_;
   std::vector<std::string> members_;
+  std::vector<wire::PartitionDots> its_seen_;
   homes::Plan planned_;
   port::LinkAddReply reply_;
 };

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "causal/abbreviation.hpp"
-#include "sites/commands/digest_walk.hpp"
+#include "sites/compare/digest_walk.hpp"
 #include "sites/pull/page_batch.hpp"
 
 namespace starling::sites {
@@ -85,13 +85,17 @@ void survey_all(LocalSite& local, Callback<std::vector<wire::PartitionDots>> the
   std::vector<PartitionId> all;
   for (std::uint32_t id = 0; id < local.runner().ring().partitions(); ++id)
     all.push_back({static_cast<std::uint16_t>(id)});
-  local.survey(all, [count = all.size(), then = std::move(then)](std::vector<Surveyed> surveyed) {
-    if (surveyed.size() < count)
-      return then(fail(ErrorCode::unavailable, "some partitions lack a majority: see 'kvcli status' at both sites"));
-    std::vector<wire::PartitionDots> seen;
-    for (Surveyed& one : surveyed) seen.push_back({one.partition, std::move(one.by_any)});
-    then(std::move(seen));
-  });
+  local.survey(
+      all,
+      [count = all.size(), then = std::move(then)](std::vector<Surveyed> surveyed) {
+        if (surveyed.size() < count)
+          return then(
+              fail(ErrorCode::unavailable, "some partitions lack a majority: see 'kvcli status' at both sites"));
+        std::vector<wire::PartitionDots> seen;
+        for (Surveyed& one : surveyed) seen.push_back({one.partition, std::move(one.by_any)});
+        then(std::move(seen));
+      },
+      /*closes_gaps=*/true);
 }
 
 void check_for_collisions(LocalSite& local, const homes::Source& source, std::vector<wire::PartitionDots> its_seen,

@@ -7,7 +7,8 @@
 
 namespace starling::sites {
 
-/// Returns the `seen` of every partition, in order. Fails unless a majority of each has answered.
+/// Returns the `seen` of every partition, in order, with many gaps closed. Fails unless a majority of each has
+/// answered.
 void survey_all(LocalSite& local, Callback<std::vector<wire::PartitionDots>> then);
 
 /// Fails if a dot may name one write here and another at the source. A join would drop one of the two.

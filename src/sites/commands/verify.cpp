@@ -8,40 +8,24 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
-#include "sites/commands/calls.hpp"
-#include "sites/commands/digest_walk.hpp"
 #include "sites/commands/wait.hpp"
-#include "sites/replicas/survey.hpp"
+#include "sites/compare/comparison.hpp"
+#include "sites/runner/calls.hpp"
 
 namespace starling::sites {
 namespace {
 
 constexpr Duration verify_scan_time = 8s;
-constexpr std::size_t suspects_max = 20'000;
 constexpr std::size_t named_differences_max = 100;
 /// A value can arrive and be deleted between two comparisons, and so seem never to have arrived.
 constexpr int recheck_rounds = 2;
 /// A key that a lagging link has not brought in this time does differ.
 constexpr Duration recheck_wait_max = 7s;
 
-/// The digests of one key. A site that lacks the key has an empty one.
-struct BothSites {
-  wire::RowDigest here, there;
-  friend bool operator==(const BothSites&, const BothSites&) = default;
-
-  port::LinkVerifyReply::Difference::Kind kind() const {
-    using enum port::LinkVerifyReply::Difference::Kind;
-    if (here.key.empty()) return only_there;
-    return there.key.empty() ? only_here : unequal;
-  }
-};
-using ComparedKeys = std::map<Bytes, BothSites>;
-
-ComparedKeys by_key(const DigestPair& pair) {
-  ComparedKeys keys;
-  for (const wire::RowDigest& row : pair.here) keys[row.key].here = row;
-  for (const wire::RowDigest& row : pair.there) keys[row.key].there = row;
-  return keys;
+port::LinkVerifyReply::Difference::Kind kind_of(const BothSites& both) {
+  using enum port::LinkVerifyReply::Difference::Kind;
+  if (both.here.key.empty()) return only_there;
+  return both.there.key.empty() ? only_here : unequal;
 }
 
 /// Returns a cursor: the number of the last partitions that are untouched, and the next token of each other one.
@@ -73,20 +57,6 @@ Result<Spans> decode_spans(BytesView cursor, const ring::Ring& ring) {
   return spans;
 }
 
-/// Returns spans with exactly the tokens of the keys.
-Spans spans_of(const ComparedKeys& keys, const ring::Ring& ring) {
-  std::set<Token> tokens;
-  for (const auto& [key, both] : keys) tokens.insert(token_of_row(key));
-  Spans spans;
-  for (const Token token : tokens) {
-    const PartitionId partition = ring.partition_of(token);
-    if (spans.empty() || spans.back().partition != partition || spans.back().ranges.size() == format::scan_ranges_max)
-      spans.push_back({partition});
-    spans.back().ranges.push_back({token, token});
-  }
-  return spans;
-}
-
 Result<ring::Link> link_to_verify(const std::string& name, const ring::Sites& sites) {
   if (name.empty() && sites.links.size() > 1)
     return fail(ErrorCode::invalid, "this cluster has several links: name the one to verify");
@@ -113,80 +83,54 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
       : runner_(runner), link_(std::move(link)), repairs_(repairs), reply_{link_.name}, then_(std::move(then)) {}
 
   void scan(Spans spans) {
-    const auto visit = [this, ends_at = runner_.now() + verify_scan_time](PartitionId, const DigestPair& pair) {
-      ComparedKeys keys = by_key(pair);
-      reply_.keys += keys.size();
-      std::erase_if(keys, [](const auto& entry) { return entry.second.here.content == entry.second.there.content; });
-      suspects_.merge(keys);
-      return runner_.now() < ends_at && suspects_.size() < suspects_max;
-    };
-    walk_digests(runner_, {port::endpoint_of(link_), link_.cluster, std::move(spans), visit},
-                 std::bind_front(&Verifier::on_scanned, shared_from_this()));
+    const auto self = shared_from_this();
+    compare_sites(
+        runner_,
+        {.endpoint = port::endpoint_of(link_),
+         .site = link_.cluster,
+         .spans = std::move(spans),
+         .scan_time = verify_scan_time,
+         .is_suspect = [](const Bytes&, const BothSites& both) { return both.here.content != both.there.content; },
+         .rechecks = recheck_rounds,
+         .await_delivery =
+             [self](std::function<void()> then) {
+               self->await_delivery({}, self->runner_.now() + recheck_wait_max, std::move(then));
+             }},
+        std::bind_front(&Verifier::finish, self));
   }
 
  private:
-  void on_scanned(const Result<Spans>& rest) {
-    if (!rest) return give_up(rest.error());
-    reply_.partitions_left = static_cast<std::uint32_t>(rest->size());
-    reply_.cursor = encode_spans(*rest, runner_.ring());
-    next_round();
-  }
-
-  void next_round() {
-    if (suspects_.empty() || rounds_++ == recheck_rounds) return finish();
-    await_delivery({}, runner_.now() + recheck_wait_max);
-  }
-
-  void await_delivery(const Bytes& cursor, Instant ends_at) {
-    const auto on_waited = [self = shared_from_this(), ends_at](const Result<port::LinkWaitReply>& waited) {
+  void await_delivery(const Bytes& cursor, Instant ends_at, std::function<void()> then) {
+    const auto on_waited = [self = shared_from_this(), ends_at, then](const Result<port::LinkWaitReply>& waited) {
       self->link_fault_ = fault_in(waited);
-      if (!waited || waited->pending.empty() || self->runner_.now() >= ends_at) return self->recheck();
-      self->await_delivery(waited->cursor, ends_at);
+      if (!waited || waited->pending.empty() || self->runner_.now() >= ends_at) return then();
+      self->await_delivery(waited->cursor, ends_at, then);
     };
     wait_for_links(runner_, {link_.name, cursor}, on_waited);
   }
 
-  void recheck() {
-    const auto visit = [this](PartitionId, const DigestPair& pair) {
-      for (const auto& [key, both] : by_key(pair))
-        if (suspects_.contains(key) && suspects_.at(key) == both) unchanged_.insert(suspects_.extract(key));
-      return true;
-    };
-    walk_digests(runner_, {port::endpoint_of(link_), link_.cluster, spans_of(suspects_, runner_.ring()), visit},
-                 std::bind_front(&Verifier::on_rechecked, shared_from_this()));
+  void finish(const Result<Compared>& compared) {
+    if (!compared) return give_up(compared.error());
+    const ComparedKeys& differing = compared->differing;
+    if (differing.empty() && link_fault_) return give_up(*link_fault_);  // the keys that have changed are not crossing
+    reply_.keys = compared->keys;
+    reply_.in_flight = compared->in_flight;
+    reply_.differing = differing.size();
+    reply_.partitions_left = static_cast<std::uint32_t>(compared->rest.size());
+    reply_.cursor = encode_spans(compared->rest, runner_.ring());
+    for (const auto& [key, both] : differing)
+      if (reply_.differences.size() < named_differences_max) reply_.differences.push_back({key, kind_of(both)});
+    if (!repairs_ || differing.empty()) return then_(std::move(reply_));
+    start_resyncs(runner_, link_.cluster, differing,
+                  std::bind_front(&Verifier::on_resyncs_started, shared_from_this()));
   }
 
-  void on_rechecked(const Result<Spans>& rest) {
-    if (!rest) return give_up(rest.error());
-    reply_.in_flight += suspects_.size();
-    suspects_ = std::exchange(unchanged_, {});
-    next_round();
-  }
-
-  void finish() {
-    if (suspects_.empty() && link_fault_) return give_up(*link_fault_);  // the keys that have changed are not crossing
-    reply_.differing = suspects_.size();
-    for (const auto& [key, both] : suspects_)
-      if (reply_.differences.size() < named_differences_max) reply_.differences.push_back({key, both.kind()});
-    if (repairs_ && !suspects_.empty()) return start_resyncs();
-    then_(std::move(reply_));
-  }
-
-  void start_resyncs() {
-    std::set<PartitionId> wanted;
-    for (const auto& [key, both] : suspects_) wanted.insert(runner_.ring().partition_of(token_of_row(key)));
-    ask_members(runner_, wire::LinkResync{link_.cluster, {wanted.begin(), wanted.end()}},
-                std::bind_front(&Verifier::on_resyncs_started, shared_from_this(), wanted));
-  }
-
-  void on_resyncs_started(std::set<PartitionId> wanted, const std::map<NodeId, wire::LinkResyncReply>& replies) {
-    for (const auto& [member, reply] : replies)
-      for (const PartitionId partition : reply.started) wanted.erase(partition);
-    if (wanted.empty()) return then_(std::move(reply_));
+  void on_resyncs_started(const std::set<PartitionId>& missed) {
+    if (missed.empty()) return then_(std::move(reply_));
     then_(fail(ErrorCode::unavailable,
                fmt::format("cannot repair partition {}, because no node is pulling it from {}: repeat the command once "
                            "'kvcli link list' shows the link as running",
-                           wanted.begin()->value, link_.name)));
+                           missed.begin()->value, link_.name)));
   }
 
   void give_up(const Error& error) {
@@ -198,10 +142,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
   bool repairs_;
   port::LinkVerifyReply reply_;
   Callback<port::LinkVerifyReply> then_;
-  ComparedKeys suspects_;
-  ComparedKeys unchanged_;           ///< the suspects that the present round has confirmed
   std::optional<Error> link_fault_;  ///< of the last wait
-  int rounds_{};
 };
 
 }  // namespace

@@ -5,10 +5,7 @@
 
 namespace starling::sites {
 
-/// Runs the request.
-///
-/// Under load, many keys differ for a moment. So a key that differs is only a *suspect*. It is compared again after the
-/// links have delivered all earlier writes, and counts only if neither site's state of it has changed meanwhile.
+/// Runs the request, as a Comparison (sites/compare/comparison.hpp).
 void verify_link(Runner& runner, const port::LinkVerifyRequest& request, Callback<port::LinkVerifyReply> then);
 
 }  // namespace starling::sites

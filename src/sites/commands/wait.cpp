@@ -7,7 +7,8 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
-#include "sites/commands/calls.hpp"
+#include "sites/replicas/problem.hpp"
+#include "sites/runner/calls.hpp"
 
 namespace starling::sites {
 namespace {
@@ -21,7 +22,7 @@ struct Direction {
   bool consumer{};
 
   std::map<PartitionId, wire::Confirmation> progress{};
-  std::map<NodeId, Error> problems{};  ///< a refusal is `invalid`
+  std::map<NodeId, Problem> problems{};  ///< a refusal is `invalid`
 };
 
 /// What a wait carries from one request to the next. It has no wall time, because that may be set back.
@@ -124,7 +125,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     if (!answer) return;
     cursor_.began_ms.try_emplace(answer->now.boot, answer->now.ms);
     if (!answer->problem.empty())
-      direction.problems[member] = {answer->refused ? ErrorCode::invalid : ErrorCode::unavailable, answer->problem};
+      direction.problems[member] = {{answer->refused ? ErrorCode::invalid : ErrorCode::unavailable, answer->problem},
+                                    answer->key};
     for (const wire::Confirmation& one : answer->partitions)
       if (wire::Confirmation& known = direction.progress[one.partition]; !has_crossed(known)) known = one;
   }
@@ -148,7 +150,10 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
           pending.bytes += known.bytes_left;
       }
       if (pending.partitions == 0) continue;
-      if (!direction.problems.empty()) pending.problem = direction.problems.begin()->second.message;
+      if (!direction.problems.empty()) {
+        pending.problem = direction.problems.begin()->second.message;
+        pending.key = direction.problems.begin()->second.key;
+      }
       result.pending.push_back(std::move(pending));
       next.directions.push_back({direction.site, direction.consumer});
     }

@@ -31,6 +31,7 @@ std::uint64_t history_of(const ring::Ring& ring) {
 }  // namespace
 
 void Copier::poll(Assignment assignment) {
+  if (!assignment_.running) answered_at_ = runner_.now();
   assignment_ = std::move(assignment);
   follow_ring();
   load_positions();
@@ -90,7 +91,10 @@ void Copier::exchange() {
     is_exchanging_ = false;
     exchange_error_ = theirs ? std::nullopt : std::optional(theirs.error());
     follow_ring();
-    if (theirs) exchanged_ = {theirs->time_ms, requested};
+    if (!theirs) return;
+    exchanged_ = {theirs->time_ms, requested};
+    answered_at_ = runner_.now();
+    skew_ms_ = theirs->skew_ms;
   };
   exchange_homes(runner_, assignment_.source, on_exchanged);
 }
@@ -200,7 +204,10 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
                    const std::shared_ptr<const PageContext>& context) {
   CopyPosition next = *partition->position;
   if (page.error) {
-    if (page.error->code == ErrorCode::position_expired) partition->position = next.restarted();
+    if (page.error->code == ErrorCode::position_expired) {
+      next.follows_loss |= reply.has_kept_deletes;
+      partition->position = next.restarted();
+    }
     return on_failure(*partition, *page.error);
   }
   is_behind_ |= page.behind;
@@ -214,6 +221,9 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   pass.epoch = std::min(pass.epoch, reached.epoch);
   const bool ends_pass = page.reached.empty();
   const bool ends_comparison = ends_pass && page.first_pass;
+  Suspicion suspicion;
+  if (page.first_pass) suspicion = {runner_.ring().policy().sites.failover, next.follows_loss, next.time_ms};
+  if (ends_comparison) next.follows_loss = false;
   if (ends_pass && pass.progress.time_ms != 0) next.time_ms = pass.progress.time_ms;
   // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to
   // rest.
@@ -237,7 +247,7 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
     end_part();
   };
   ++open_parts_;
-  write_page(runner_, context, std::move(page), partition->position->compared_to, on_written);
+  write_page(runner_, context, std::move(page), partition->position->compared_to, suspicion, on_written);
 }
 
 void Copier::on_failure(Partition& partition, Error error) {

@@ -143,10 +143,7 @@ Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<Clust
   // Where no data decides, a new site follows the one that is linked already, and a first link follows its source.
   const Claims* preferred = !sink.homes.is_shared() ? &source : !source.homes.is_shared() ? &sink : nullptr;
   const Claims* operators_choice = chosen == sink.site ? &sink : chosen ? &source : nullptr;
-  if (!sink.homes.is_shared() && !source.homes.is_shared()) {
-    if (source.buckets.empty() && !sink.buckets.empty()) preferred = &sink;  // its locks may all be free just now
-    if (operators_choice != nullptr) preferred = operators_choice;
-  }
+  if (!sink.homes.is_shared() && !source.homes.is_shared() && operators_choice != nullptr) preferred = operators_choice;
 
   std::set<Bytes> buckets;
   for (Claims* end : {&sink, &source}) {

@@ -52,4 +52,9 @@ std::vector<ring::Home> homes_of(const ring::Homes& homes, const std::vector<Byt
   return found;
 }
 
+bool is_moving_at(const ring::Homes& homes, ClusterId site) {
+  return std::ranges::any_of(homes_of(homes, {}),
+                             [&](const ring::Home& home) { return home.site == site && home.moving; });
+}
+
 }  // namespace starling::sites::homes

@@ -10,6 +10,9 @@ namespace starling::sites::homes {
 
 std::vector<ring::Home> homes_of(const ring::Homes& homes, const std::vector<Bytes>& buckets);
 
+/// Returns whether `site` has stopped writing any bucket, and has not handed it over yet.
+bool is_moving_at(const ring::Homes& homes, ClusterId site);
+
 /// Returns the homes after `site` has stopped writing those of the buckets that it has.
 ring::Homes with_stopped(const ring::Homes& homes, const std::vector<Bytes>& buckets, ClusterId site);
 /// Returns the homes after `from` has given these buckets to `to`. If the two are equal, that cancels a stop.

@@ -16,9 +16,13 @@ constexpr int write_attempts_max = 5;
 
 class PageWriter : public std::enable_shared_from_this<PageWriter> {
  public:
-  PageWriter(Runner& runner, std::shared_ptr<const PageContext> context, PartitionId partition,
+  PageWriter(Runner& runner, std::shared_ptr<const PageContext> context, PartitionId partition, Suspicion suspicion,
              Callback<PageWritten> then)
-      : runner_(runner), context_(std::move(context)), partition_(partition), then_(std::move(then)) {}
+      : runner_(runner),
+        context_(std::move(context)),
+        partition_(partition),
+        suspicion_(suspicion),
+        then_(std::move(then)) {}
 
   void start(wire::PartitionChanges page, const Bytes& compared_to) {
     if (!page.reached.empty()) last_ = ring::Key{page.reached, ring::token_of(page.reached)};
@@ -70,9 +74,10 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
   void write_more() {
     for (; !error_ && !queued_.empty() && open_ < context_->writes_max; ++open_) {
       auto next = queued_.extract(queued_.begin());
-      write(std::make_shared<port::AtomicRequest>(copy_of(next.key(), std::move(next.mapped()))), 1);
+      replace(std::make_shared<port::AtomicRequest>(copy_of(next.key(), std::move(next.mapped()))));
     }
     if (open_ > 0) return;
+    if (discarded_ > 0) log_discarded(runner_, discarded_);
     if (error_) return then_(std::unexpected(*error_));
     then_(PageWritten{missed_replicas_ > 0});
   }
@@ -83,6 +88,7 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
                                .request_id = hash_words(context_->session, context_->sequence) | 1,
                                .session = context_->session,
                                .sequence = context_->sequence,
+                               .receipts = std::move(change.receipts),
                                .home = context_->selection.stamp_of(key.bucket())};
     if (!change.deleted) {
       copy.value = std::move(change.values[0]);
@@ -91,6 +97,15 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
       copy.type = change.type;
     }
     return {key, std::move(copy)};
+  }
+
+  void replace(const std::shared_ptr<port::AtomicRequest>& request) {
+    if (!suspicion_.exists()) return write(request, 1);
+    keep_if_discarded(runner_, request, suspicion_, [self = shared_from_this(), request](const Result<bool>& kept) {
+      if (!kept) return self->on_written(request, write_attempts_max, std::unexpected(kept.error()));
+      self->discarded_ += *kept ? 1 : 0;
+      self->write(request, 1);
+    });
   }
 
   void write(const std::shared_ptr<port::AtomicRequest>& request, int attempt) {
@@ -116,20 +131,23 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
   Runner& runner_;
   std::shared_ptr<const PageContext> context_;
   PartitionId partition_;
+  Suspicion suspicion_;
   Callback<PageWritten> then_;
   std::optional<ring::Key> last_;  ///< of the page's range; unset at the end of the partition
   std::map<ring::Key, wire::Change> queued_;
   std::size_t open_{};            ///< listings, and then writes
   std::size_t spare_replicas_{};  ///< beyond a majority
   std::size_t missed_replicas_{};
+  std::uint64_t discarded_{};
   std::optional<Error> error_;
 };
 
 }  // namespace
 
 void write_page(Runner& runner, std::shared_ptr<const PageContext> context, wire::PartitionChanges page,
-                const Bytes& compared_to, Callback<PageWritten> then) {
-  const auto writer = std::make_shared<PageWriter>(runner, std::move(context), page.partition, std::move(then));
+                const Bytes& compared_to, Suspicion suspicion, Callback<PageWritten> then) {
+  const auto writer =
+      std::make_shared<PageWriter>(runner, std::move(context), page.partition, suspicion, std::move(then));
   writer->start(std::move(page), compared_to);
 }
 

@@ -9,11 +9,12 @@
 #include <set>
 #include <utility>
 
-#include "base/planted.hpp"
 #include "base/printable.hpp"
 #include "sites/homes/exchange.hpp"
+#include "sites/homes/handover.hpp"
 #include "sites/homes/moves.hpp"
 #include "sites/replicas/survey.hpp"
+#include "sites/runner/calls.hpp"
 #include "wire/atomic_operation.hpp"
 
 namespace starling::sites::homes {
@@ -21,148 +22,6 @@ namespace starling::sites::homes {
 namespace {
 
 constexpr Duration promotion_timeout = 60s;
-/// A home that has not answered within this time counts as unreachable. It allows for one node that hangs.
-constexpr Duration contact_timeout = 9s;
-constexpr Duration progress_interval = 100ms;
-constexpr Duration handover_pause = 500ms;
-
-/// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached, and their
-/// highest version.
-void ask_progress(Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then) {
-  ask_members(runner, wire::CopyProgress{source, runner.ring().epoch()}, [&runner, then](const auto& replies) {
-    std::vector<wire::Copied> best(runner.ring().partitions());
-    for (const auto& [node, reply] : replies)
-      for (const wire::Copied& copied : reply.partitions)
-        if (const std::size_t at = copied.partition.value; at < best.size() && copied.time_ms > best[at].time_ms)
-          best[at] = copied;
-    then({{},
-          std::ranges::min(best, {}, &wire::Copied::time_ms).time_ms,
-          std::ranges::min(best, {}, &wire::Copied::epoch).epoch,
-          std::ranges::max(best, {}, &wire::Copied::version_max).version_max});
-  });
-}
-
-/// A move without loss: the home stops, the copies catch up, and the home names its successor. Both changes are
-/// conditional and made at the old home, so of two competing moves, or a move and its cancellation, only one succeeds.
-class Handover : public std::enable_shared_from_this<Handover> {
- public:
-  using Check = std::function<void(Callback<void>)>;
-
-  /// `check_copies` runs once the copies are complete, and before the home stops. `then` gets its error, or the homes
-  /// that this site may adopt.
-  Handover(Runner& runner, Source home, std::vector<Bytes> buckets, Check check_copies, Callback<ring::Homes> then)
-      : runner_(runner),
-        home_(std::move(home)),
-        buckets_(std::move(buckets)),
-        check_copies_(std::move(check_copies)),
-        then_(std::move(then)) {}
-
-  void start(Duration timeout) {
-    runner_.after(std::min(timeout, contact_timeout), [self = shared_from_this()] {
-      if (!self->has_contact_) self->give_up();
-    });
-    runner_.after(timeout, std::bind_front(&Handover::give_up, shared_from_this()));
-    contact();
-  }
-
- private:
-  using Stage = void (Handover::*)();
-
-  void contact() {
-    if (then_) exchange_homes(runner_, home_, then_run(&Handover::on_contact));
-  }
-
-  void on_contact() {
-    has_contact_ = true;
-    cause_ = "the copies have not caught up in time, see 'kvcli link list'";
-    const bool has_moved = with_handover(last_.homes, buckets_, home_.id, runner_.ring().cluster()) == last_.homes;
-    if (has_moved) return finish();
-    const auto has_reopened = [this](const ring::Home& home) {
-      return stopped_before_ && home.site == home_.id && home >= *stopped_before_;
-    };
-    if (std::ranges::any_of(homes_of(last_.homes, buckets_), has_reopened))
-      return std::exchange(then_, nullptr)(
-          fail(ErrorCode::invalid, fmt::format("the move was cancelled by 'kvcli link promote' at {}", home_.name)));
-    await_copies(&Handover::check);  // so that writes stop only briefly, and not at all if the link is stuck
-  }
-
-  void check() {
-    check_copies_([this, self = shared_from_this()](const Result<>& checked) {
-      if (!then_) return;
-      if (!checked) return std::exchange(then_, nullptr)(std::unexpected(checked.error()));
-      stop_home();
-    });
-  }
-
-  void stop_home() {
-    stopped_before_ = last_.homes.handover_to({});
-    change_at_home(with_stopped(last_.homes, buckets_, home_.id), &Handover::on_stopped);
-  }
-
-  /// Once a majority of a partition has the ring that stops the home, no further write is chosen there.
-  void on_stopped() {
-    if (last_.homes != proposed_) return start_over("another command has changed the homes meanwhile");
-    if (planted(Bug::promoted_without_catch_up)) return hand_over();
-    await_copies(&Handover::hand_over);
-  }
-
-  void hand_over() {
-    const ClusterId self = runner_.ring().cluster();
-    // The versions of writes that the home has lost, as in a rollback, lie below that of its present time.
-    const std::uint64_t lead_ms = last_.homes.longest_lead_ms();
-    const std::uint64_t floor = std::max(version_max_, wire::atomic_version_at(last_.time_ms + lead_ms));
-    change_at_home(with_floor(with_handover(last_.homes, buckets_, home_.id, self), floor), &Handover::finish);
-  }
-
-  void finish() { std::exchange(then_, nullptr)(last_.homes); }
-
-  void start_over(std::string cause) {
-    cause_ = std::move(cause);
-    runner_.after(handover_pause, std::bind_front(&Handover::contact, shared_from_this()));
-  }
-
-  void give_up() {
-    if (stopped_before_)
-      cause_ += "; it may have stopped writing these buckets, and 'kvcli link promote' there reopens them without loss";
-    if (then_) std::exchange(then_, nullptr)(fail(ErrorCode::unavailable, cause_));
-  }
-
-  void change_at_home(ring::Homes homes, Stage next) {
-    proposed_ = std::move(homes);
-    call_homes(runner_, home_, {.homes = ring::encode(proposed_), .expected = ring::encode(last_.homes)},
-               then_run(next));
-  }
-
-  /// Waits until the copies have all writes that precede the home's last reply.
-  void await_copies(Stage next) {
-    ask_progress(runner_, home_.id, [this, self = shared_from_this(), next](wire::Copied copied) {
-      if (!then_) return;
-      version_max_ = copied.version_max;
-      if (copied.time_ms >= last_.time_ms && copied.epoch >= last_.epoch) return (this->*next)();
-      runner_.after(progress_interval, std::bind_front(&Handover::await_copies, self, next));
-    });
-  }
-
-  Callback<SourceHomes> then_run(Stage next) {
-    return [this, self = shared_from_this(), next](Result<SourceHomes> reply) {
-      if (!reply) return start_over(reply.error().message);
-      last_ = *std::move(reply);
-      if (then_) (this->*next)();
-    };
-  }
-
-  Runner& runner_;
-  Source home_;
-  std::vector<Bytes> buckets_;
-  Check check_copies_;
-  Callback<ring::Homes> then_;  ///< null once it has been called
-  SourceHomes last_;
-  ring::Homes proposed_;
-  std::uint64_t version_max_{};
-  std::string cause_ = "it does not answer";  ///< if the time ends now
-  bool has_contact_{};
-  std::optional<ring::Home> stopped_before_;  ///< set once the home may have stopped; each later claim is greater
-};
 
 std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
   if (copied_ms == 0) return "any of its atomic keys, since the copies here are not known to be complete";
@@ -228,31 +87,36 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     if (link == nullptr) return on_failure(*site, "this site has no link from it, see 'kvcli link add'");
     if (link->paused) return on_failure(*site, "its link is suspended, see 'kvcli link resume'");
 
-    const auto on_handed_over = [this, self = shared_from_this(), site](Result<ring::Homes> homes) {
-      if (!homes && homes.error().code == ErrorCode::invalid) return then_(std::unexpected(homes.error()));
-      if (!homes) return on_failure(*site, homes.error().message);
+    const auto on_handed_over = [this, self = shared_from_this(), site](Result<HandedOver> moved) {
+      if (!moved && moved.error().code == ErrorCode::invalid) return then_(std::unexpected(moved.error()));
+      if (!moved) return on_failure(*site, moved.error().message);
+      if (moved->is_sample)
+        reply_.warnings.push_back(
+            fmt::format("Only a sample of the copies was compared with {}.", sites().name_of(*site)));
+      if (moved->skew_ms > lease_skew_ms_max)
+        reply_.warnings.push_back(fmt::format(
+            "The clocks here are ahead, so held locks expire at least {} s too early.", moved->skew_ms / 1000));
       if (sites().find_consumer(*site) == nullptr)
         reply_.warnings.push_back(
             fmt::format("Site {} has no link from this site, so its copies will not change any "
                         "more. 'kvcli link add' there keeps them up to date.",
                         sites().name_of(*site)));
-      adopt({*std::move(homes)});
+      adopt({std::move(moved->homes)});
     };
     // The rest of the time is for stating the loss, or for taking over.
     const Duration timeout = std::max(deadline_ - runner_.now(), Duration()) * (request_.force ? 1 : 3) / 4;
-    std::make_shared<Handover>(runner_, source_of(*link), request_.buckets,
-                               std::bind_front(&Promotion::check_copies, shared_from_this()), on_handed_over)
-        ->start(timeout);
+    const auto check = std::bind_front(&Promotion::check_copies, shared_from_this());
+    hand_over(runner_, {source_of(*link), request_.buckets, timeout, request_.force, check}, on_handed_over);
   }
 
   /// This site may seem to be the home only because it has not heard of a forced promotion.
   void confirm(const ring::Link& link) {
-    const auto on_homes = [this, self = shared_from_this(), name = link.name,
-                           site = link.cluster](const Result<SourceHomes>& theirs) {
-      if (theirs && ring::merged(sites().homes, theirs->homes) != sites().homes) return adopt({theirs->homes});
+    const auto on_homes = [this, self = shared_from_this(), link](const Result<SourceHomes>& theirs) {
+      if (theirs && ring::merged(sites().homes, theirs->homes) != sites().homes) return follow(link);
       if (theirs) return advance();
+      const std::string& name = link.name;
       const bool overrides = request_.force && (request_.from.empty() || request_.from == name);
-      if (overrides) unasked_ = site;
+      if (overrides) unasked_ = link.cluster;
       const std::string consequence =
           overrides
               ? "its atomic writes that have not crossed are lost"
@@ -265,12 +129,19 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     call_homes(runner_, source_of(link), {}, on_homes);
   }
 
+  void follow(const ring::Link& link) {
+    exchange_homes(runner_, source_of(link), [self = shared_from_this()](const Result<SourceHomes>& theirs) {
+      if (!theirs) return self->then_(for_client(theirs.error()));
+      self->advance();
+    });
+  }
+
   /// Takes this site's own buckets over from a site that may have taken them unnoticed.
   void renew_claims() {
     const auto is_own = [this](const ring::Home& home) { return home.is_open_at(runner_.ring().cluster()); };
     if (std::ranges::none_of(homes_of(sites().homes, request_.buckets), is_own)) return finish();
     reply_.changed = reply_.forced = true;
-    take_over(*unasked_, 0);
+    take_over(*unasked_, {});
   }
 
   const ring::Sites& sites() const { return runner_.ring().policy().sites; }
@@ -302,24 +173,24 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       reply_.warnings.push_back(fmt::format("Site {} has not handed over, so this site may lack {}.", name, loss));
       reply_.warnings.push_back(
           fmt::format("If {} is only cut off, stop its clients: it takes atomic writes until it "
-                      "hears of this, and then discards them.",
+                      "hears of this, and then sets them aside.",
                       name));
-      take_over(site, copied.version_max);
+      take_over(site, copied);
     });
   }
 
-  /// `version_max` is that of wire::Copied.
-  void take_over(ClusterId site, std::uint64_t version_max) {
+  void take_over(ClusterId site, const wire::Copied& copied) {
     const ring::Homes& homes = sites().homes;
     const ring::Home next = homes.failover_to(runner_.ring().cluster(), runner_.view().time.earliest.unix_ms);
     // Versions that were far ahead of the clock need a lead too.
     const std::uint64_t floor =
-        std::max(version_max, homes.version_floor) + wire::atomic_version_at(ring::lead_per_failover_ms);
-    adopt({with_floor(with_failover(homes, request_.buckets, site, next), floor), homes});
+        std::max(copied.version_max, homes.version_floor) + wire::atomic_version_at(ring::lead_per_failover_ms);
+    adopt({with_floor(with_failover(homes, request_.buckets, site, next), floor), homes}, copied.time_ms);
   }
 
-  void adopt(ring::HomesChange change) {
-    change_homes(runner_, std::move(change), request_.requester,
+  /// `crossed_ms` is that of ring::Failover, if the change is one.
+  void adopt(ring::HomesChange change, std::uint64_t crossed_ms = 0) {
+    change_homes(runner_, std::move(change), {crossed_ms}, {}, request_.requester,
                  [self = shared_from_this()](Result<port::PolicyReply> done) {
                    if (!done) return self->then_(std::unexpected(done.error()));
                    self->advance();

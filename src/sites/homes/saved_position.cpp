@@ -9,6 +9,8 @@ namespace starling::sites::homes {
 namespace {
 
 constexpr std::uint8_t copy_position_format = 1;
+constexpr std::uint8_t missed_replica_flag = 1;
+constexpr std::uint8_t follows_loss_flag = 2;
 
 }  // namespace
 
@@ -27,7 +29,7 @@ Bytes encode_position(const CopyPosition& position, std::uint64_t scope) {
   out.fixed64(scope);
   out.sized_bytes(position.local);
   out.sized_bytes(position.compared_to);
-  out.byte(position.missed_replica ? 1 : 0);
+  out.byte((position.missed_replica ? missed_replica_flag : 0) | (position.follows_loss ? follows_loss_flag : 0));
   out.varint(position.time_ms);
   out.varint(position.version_max);
   return std::move(out).take();
@@ -36,8 +38,12 @@ Bytes encode_position(const CopyPosition& position, std::uint64_t scope) {
 CopyPosition decode_position(BytesView bytes, std::uint64_t scope) {
   ByteReader in(bytes);
   in.require(in.byte() == copy_position_format && in.fixed64() == scope);
-  const CopyPosition position{Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), in.byte() != 0, in.varint(),
-                              in.varint()};
+  CopyPosition position{Bytes(in.sized_bytes()), Bytes(in.sized_bytes())};
+  const std::uint8_t flags = in.byte();
+  position.missed_replica = (flags & missed_replica_flag) != 0;
+  position.follows_loss = (flags & follows_loss_flag) != 0;
+  position.time_ms = in.varint();
+  position.version_max = in.varint();
   return in.finished() ? position : CopyPosition();
 }
 

@@ -18,9 +18,12 @@ struct CopyPosition {
   // As in wire::Copied.
   std::uint64_t time_ms{};
   std::uint64_t version_max{};
+  bool follows_loss{};  ///< the first pass has begun because the home has lost writes
 
   /// Returns a position that reads all keys again.
-  CopyPosition restarted() const { return {.time_ms = time_ms, .version_max = version_max}; }
+  CopyPosition restarted() const {
+    return {.time_ms = time_ms, .version_max = version_max, .follows_loss = follows_loss};
+  }
   friend bool operator==(const CopyPosition&, const CopyPosition&) = default;
 };
 

@@ -8,9 +8,10 @@
 
 namespace starling::sites::homes {
 
-Service::Service(LocalSite& local, std::uint64_t boot_nonce)
+Service::Service(LocalSite& local, std::uint64_t boot_nonce, Drain drain)
     : runner_(local.runner()), random_(hash_words(boot_nonce)) {
   serve_homes(local);
+  serve_drains(runner_, std::move(drain));
   serve_atomic_buckets(local);
   runner_.serve<wire::CopyProgress>([this](NodeId, wire::CopyProgress request, const auto& then) {
     wire::CopyProgressReply reply;
@@ -39,6 +40,11 @@ Progress Service::copied(ClusterId source, PartitionId partition) const {
 std::optional<Error> Service::problem(ClusterId source) const {
   const Copier* copier = find(source);
   return copier != nullptr ? copier->problem() : std::nullopt;
+}
+
+Contact Service::contact(ClusterId source, Instant now) const {
+  const Copier* copier = find(source);
+  return copier != nullptr ? copier->contact(now) : Contact();
 }
 
 void Service::resync(ClusterId source, PartitionId partition) {

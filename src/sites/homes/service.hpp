@@ -8,6 +8,7 @@
 
 #include "base/random.hpp"
 #include "ring/homes.hpp"
+#include "sites/homes/drain.hpp"
 #include "sites/homes/source.hpp"
 #include "sites/local/local_site.hpp"
 
@@ -19,7 +20,7 @@ class Copier;
 /// Keeps this site's homes and copies up to date, and answers the requests of wire/home_messages.hpp.
 class Service {
  public:
-  Service(LocalSite& local, std::uint64_t boot_nonce);
+  Service(LocalSite& local, std::uint64_t boot_nonce, Drain drain);
 
   /// Takes one assignment for each link. Call it about every second.
   void poll(const std::vector<Assignment>& assignments);
@@ -28,6 +29,7 @@ class Service {
   Progress copied(ClusterId source, PartitionId partition) const;
   /// Returns why the copies from `source` do not advance at present.
   std::optional<Error> problem(ClusterId source) const;
+  Contact contact(ClusterId source, Instant now) const;
   /// Compares the partition with `source` again and repairs its copies, if this node is its puller.
   void resync(ClusterId source, PartitionId partition);
 

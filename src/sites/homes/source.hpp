@@ -32,4 +32,10 @@ struct Progress {
   Instant requested{};      ///< by this node's
 };
 
+/// What the exchanges of homes, about once a second, have told one node about a source.
+struct Contact {
+  Duration silence{};      ///< since the last one; zero while the link is paused
+  std::int64_t skew_ms{};  ///< as in wire::LinkReport
+};
+
 }  // namespace starling::sites::homes

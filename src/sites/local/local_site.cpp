@@ -10,6 +10,9 @@
 namespace starling::sites {
 namespace {
 
+/// Nodes notice a cut of the whole link at different times, and should not trade their partitions meanwhile.
+constexpr std::uint64_t lost_route_ms = 10'000;
+
 /// Fails unless each entry names another partition of the ring.
 template <class Entry>
 Result<> check_partition_list(const std::vector<Entry>& entries, const ring::Ring& ring) {
@@ -23,12 +26,20 @@ Result<> check_partition_list(const std::vector<Entry>& entries, const ring::Rin
 
 /// Sends each owner a `Request` with the entries of its partitions. The next report makes up for one that is lost.
 template <class Request, class Entry>
-void report_to_owners(Runner& runner, const auto& subject, const std::vector<Entry>& entries) {
+void report_to_owners(Runner& runner, const auto& subject, const std::vector<Entry>& entries, const auto&... more) {
   std::map<NodeId, std::vector<Entry>> shares;
   for (const Entry& entry : entries)
     for (const NodeId owner : runner.ring().owners(entry.partition)) shares[owner].push_back(entry);
   for (auto& [owner, share] : shares)
-    runner.ask(owner, Request{subject, std::move(share)}, [](const Result<wire::Acknowledged>&) {});
+    runner.ask(owner, Request{subject, std::move(share), more...}, [](const Result<wire::Acknowledged>&) {});
+}
+
+/// Returns wire::LinkReport::silent_ms. A node without a report has nothing to announce.
+std::uint64_t silence_in(const wire::Reach* report, const ring::Link* link) {
+  if (report == nullptr || link == nullptr) return 0;
+  const auto is_of_link = [&](const wire::LinkReport& one) { return !one.consumer && one.name == link->name; };
+  const auto found = std::ranges::find_if(report->links, is_of_link);
+  return found != report->links.end() ? found->silent_ms : 0;
 }
 
 }  // namespace
@@ -42,24 +53,32 @@ LocalSite::LocalSite(wire::ReplicaBoot boot, const std::set<PartitionId>& recove
   serve_sites<wire::SiteCheckpoint>(std::bind_front(&LocalSite::on_checkpoint, this));
 }
 
-bool LocalSite::is_puller(PartitionId partition) const {
+bool LocalSite::is_puller(PartitionId partition, ClusterId source) const {
   if (recovering_.contains(partition)) return false;
+  struct Candidate {
+    NodeId node;
+    bool is_limited{};
+    std::uint64_t silent_ms{};
+  };
   const port::View& view = runner_.view();
-  std::optional<NodeId> first_limited;
+  std::vector<Candidate> candidates;
   for (const NodeId node : view.ring.preference_list(partition)) {
     const wire::Reach* report = reaches_.report_of(node, view.now);
     const bool is_recovering = report != nullptr && std::ranges::binary_search(report->recovering, partition);
     if (!view.peers.reachable(node) || view.ring.is_fenced(node) || is_recovering) continue;
     const bool is_limited = view.has_slow_disk(node) || (report != nullptr && !report->limitation.empty());
-    if (!is_limited) return node == runner_.self();
-    if (!first_limited) first_limited = node;
+    candidates.push_back({node, is_limited, silence_in(report, view.ring.policy().sites.find_link(source))});
   }
-  return first_limited == runner_.self();
+  if (std::ranges::count(candidates, 0U, &Candidate::silent_ms) > 0)
+    std::erase_if(candidates, [](const Candidate& one) { return one.silent_ms >= lost_route_ms; });
+  return !candidates.empty() && std::ranges::min(candidates, {}, &Candidate::is_limited).node == runner_.self();
 }
 
-void LocalSite::survey(const std::vector<PartitionId>& partitions, std::function<void(std::vector<Surveyed>)> then) {
+void LocalSite::survey(const std::vector<PartitionId>& partitions, std::function<void(std::vector<Surveyed>)> then,
+                       bool closes_gaps) {
+  const auto known = closes_gaps ? std::optional(causal::Seen()) : std::nullopt;
   std::vector<wire::ReplicaSurvey::Partition> asked;
-  for (const PartitionId partition : partitions) asked.push_back({partition, runner_.ring().version(partition)});
+  for (const PartitionId partition : partitions) asked.push_back({partition, runner_.ring().version(partition), known});
   survey_replicas(runner_, asked, std::move(then));
 }
 
@@ -67,10 +86,11 @@ void LocalSite::confirm(const std::string& consumer, const std::vector<wire::Con
   report_to_owners<wire::ConsumerConfirmed>(runner_, consumer, confirmations);
 }
 
-void LocalSite::deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms) {
+void LocalSite::deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms,
+                        const std::optional<std::vector<ClusterId>>& served) {
   std::vector<wire::LinkDelivered::Partition> entries;
   for (const auto& [partition, time_ms] : times_ms) entries.push_back({partition, time_ms});
-  report_to_owners<wire::LinkDelivered>(runner_, source, entries);
+  report_to_owners<wire::LinkDelivered>(runner_, source, entries, served);
 }
 
 void LocalSite::on_read(const Caller& caller, wire::SiteRead request, Callback<wire::SiteReadReply> then) {
@@ -96,6 +116,9 @@ void LocalSite::on_checkpoint(const Caller& caller, wire::SiteCheckpoint request
     asked.push_back({confirmed.partition, ring.version(confirmed.partition), std::move(confirmed.seen)});
   // A write that was done by this time is at a majority already, so the survey meets it.
   wire::SiteCheckpointReply reply{runner_.view().time.earliest.unix_ms, runner_.moment(runner_.now())};
+  reply.served.emplace();
+  for (const ring::Consumer& consumer : ring.policy().sites.consumers)
+    if (consumer.is_site() && consumer.is_served()) reply.served->push_back(consumer.cluster);
   survey_replicas(runner_, asked, [reply, then = std::move(then)](std::vector<Surveyed> surveyed) mutable {
     for (Surveyed& one : surveyed) reply.partitions.push_back({one.partition, std::move(one.by_any)});
     then(std::move(reply));

@@ -29,10 +29,13 @@ class LocalSite {
 
   /// Returns whether this node is the first of the partition's replicas that is reachable and complete. One that is
   /// starting, stopping, full or slow comes last. Two nodes may both think so while their views differ.
-  bool is_puller(PartitionId partition) const;
+  /// For a link from `source`, one that has long been unable to reach it gives way to those that can.
+  bool is_puller(PartitionId partition, ClusterId source = {}) const;
 
-  /// Surveys the replicas. A partition is left out if no majority of them has answered.
-  void survey(const std::vector<PartitionId>& partitions, std::function<void(std::vector<Surveyed>)> then);
+  /// Surveys the replicas. A partition is left out if no majority of them has answered. With `closes_gaps`, a
+  /// fragmented set has more dots than the replica, in place of an abbreviation.
+  void survey(const std::vector<PartitionId>& partitions, std::function<void(std::vector<Surveyed>)> then,
+              bool closes_gaps = false);
   /// Sends rows and offers from `source` to all replicas. A partition succeeds once a write's majority has stored its
   /// rows, and so has this node if it is a replica. Its offer may still be waiting then.
   void apply(ClusterId source, const std::vector<wire::PartitionRows>& partitions,
@@ -41,7 +44,10 @@ class LocalSite {
   }
   /// These two update the SiteProgress of all reachable replicas.
   void confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations);
-  void deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms);
+  void deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms,
+               const std::optional<std::vector<ClusterId>>& served);
+  /// Keeps this node's SiteProgress up to date. Call it about once a second.
+  void poll() { progress_.poll(runner_.ring().policy().sites, runner_.view().time.latest.value_or(WallTime())); }
 
   /// Returns a number that changes with each durable write at this node. Take it before reading.
   std::uint64_t write_stamp(bool registers_only = false) const { return writes_.stamp(registers_only); }

@@ -2,11 +2,6 @@
 
 namespace starling::sites {
 
-bool is_refusal(const Error& error) {
-  return error.code == ErrorCode::wrong_cluster || error.code == ErrorCode::unsupported ||
-         error.code == ErrorCode::denied || error.code == ErrorCode::unauthenticated;
-}
-
 bool Channel::is_open() const { return !is_closed_ && link() != nullptr && !link()->paused; }
 
 void Channel::close() {

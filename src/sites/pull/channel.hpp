@@ -7,11 +7,9 @@
 
 #include "sites/local/local_site.hpp"
 #include "sites/pull/window.hpp"
+#include "sites/runner/calls.hpp"
 
 namespace starling::sites {
-
-/// Returns whether a link cannot get past the error without an operator.
-bool is_refusal(const Error& error);
 
 /// One node's way to the source of a link. Rows and chunks share its window.
 class Channel {

@@ -108,6 +108,7 @@ void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteChe
   }
   source_ms_ = reply->time_ms;
   source_asked_at_ = sent;
+  served_ = std::move(reply->served);
   for (wire::PartitionDots& target : reply->partitions) {
     if (!partitions_->contains(target.partition)) continue;
     Partition& partition = *partitions_->at(target.partition);
@@ -137,7 +138,7 @@ void Checkpoints::deliver(Partition& partition, const Checkpoint& checkpoint) {
 }
 
 void Checkpoints::publish_deliveries() {
-  channel_->local().deliver(channel_->source(), std::exchange(unpublished_, {}));
+  channel_->local().deliver(channel_->source(), std::exchange(unpublished_, {}), served_);
 }
 
 std::vector<wire::Confirmation> Checkpoints::progress() const {

@@ -51,7 +51,8 @@ class Checkpoints : public std::enable_shared_from_this<Checkpoints> {
   std::map<PartitionId, std::uint64_t> unpublished_;
   std::uint64_t source_ms_{};  ///< of the last reply
   Instant source_asked_at_;
-  std::optional<Error> failure_;  ///< of the last round
+  std::optional<std::vector<ClusterId>> served_;  ///< likewise
+  std::optional<Error> failure_;                  ///< of the last round
   Instant succeeded_at_;
 };
 

@@ -92,7 +92,8 @@ void LargeCopy::on_fetched(Chunk chunk, Result<wire::SiteChunkReply> reply) {
   if (!reply) return end(chunk, std::unexpected(reply.error()));
   chunk.has_crossed = true;
   runner_.out().count(port::NoticeKind::link_bytes, reply->chunk.size());
-  Result<Bytes> bytes = reply->compressed ? decompress(reply->chunk) : Result<Bytes>(std::move(reply->chunk));
+  Result<Bytes> bytes =
+      reply->compressed ? decompress(reply->chunk, size_of(chunk)) : Result<Bytes>(std::move(reply->chunk));
   if (!bytes || bytes->size() != size_of(chunk))
     return end(chunk, fail(ErrorCode::not_found, "a chunk is damaged at the other site"));
   runner_.out().notice(port::NoticeKind::link_chunks_copied);

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/printable.hpp"
 #include "causal/codec.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
@@ -32,11 +31,9 @@ bool replaces_any(const causal::Object& later, const causal::Object& state) {
   });
 }
 
-Error copy_failure(const ring::Key& key, const Error& cause) {
-  const bool is_lost = cause.code == ErrorCode::not_found;
-  return {cause.code, fmt::format("the large value of '{}' in bucket '{}' cannot be copied: {}{}", printable(key.key()),
-                                  printable(key.bucket()), cause.message,
-                                  is_lost ? ". Write the key again there, or delete it" : "")};
+Problem copy_failure(const ring::Key& key, const Error& cause) {
+  const char* advice = cause.code == ErrorCode::not_found ? ". Write the key again there, or delete it" : "";
+  return {{cause.code, fmt::format("a large value cannot be copied: {}{}", cause.message, advice)}, key.bytes};
 }
 
 }  // namespace

@@ -10,6 +10,7 @@ namespace starling::sites {
 namespace {
 
 constexpr Duration hello_interval = 5s;
+constexpr Duration reported_silence_min = 3s;
 /// Its puller keeps track of the source's members and bucket defaults for the whole site.
 constexpr PartitionId first_partition{0};
 
@@ -57,6 +58,7 @@ Link::Link(LocalSite& local, ClusterId source, LargeRows& large_rows, const home
 void Link::advance(const std::vector<storage::PartitionSurvey>& replicas, std::vector<ClusterId> direct_sites) {
   const auto is_reachable = [this](NodeId node) { return runner_.view().peers.reachable(node); };
   for (const storage::PartitionSurvey& replica : replicas) {
+    if (std::ranges::count(assigned_, replica.partition) == 0) continue;
     std::shared_ptr<Partition>& partition = (*partitions_)[replica.partition];
     if (!partition) partition = std::make_shared<Partition>(replica.partition, runner_.now(), runner_.ring().cluster());
     partition->on_surveyed(replica.seen, runner_.now());
@@ -76,6 +78,7 @@ void Link::advance(const std::vector<storage::PartitionSurvey>& replicas, std::v
 }
 
 void Link::keep_only(const std::vector<PartitionId>& pulled) {
+  assigned_ = pulled;
   Partitions former = std::exchange(*partitions_, {});
   for (const PartitionId id : pulled) partitions_->insert(former.extract(id));
   for (const auto& [id, partition] : former) partition->is_released = true;
@@ -104,7 +107,7 @@ void Link::close() {
   channel_->close();
 }
 
-std::optional<Error> Link::problem(Instant now) const {
+std::optional<Problem> Link::problem(Instant now) const {
   if (auto error = checkpoints_->problem(now)) return error;
   for (const auto& [id, partition] : *partitions_)
     if (auto error = partition->problem()) return error;
@@ -113,7 +116,7 @@ std::optional<Error> Link::problem(Instant now) const {
 
 void Link::log_problem() {
   if (!channel_->is_open() || partitions_->empty()) return;
-  const std::optional<Error> error = problem(runner_.now());
+  const std::optional<Problem> error = problem(runner_.now());
   if (std::exchange(has_logged_problem_, error.has_value()) == error.has_value()) return;
   const std::string name = runner_.ring().policy().sites.name_of(channel_->source());
   if (error)
@@ -138,7 +141,11 @@ wire::LinkReport Link::report(const ring::Link& link, const port::View& view) co
   if (const auto error = problem(view.now); error && !link.paused) {
     report.problem = error->message;
     report.refused = is_refusal(*error);
+    report.key = error->key;
   }
+  const homes::Contact contact = homes_.contact(link.cluster, view.now);
+  report.silent_ms = contact.silence >= reported_silence_min ? contact.silence / 1ms : 0;
+  report.skew_ms = contact.skew_ms;
   if (source_rules_) report.differing_buckets = differing_buckets(view.ring.policy(), *source_rules_);
   return report;
 }

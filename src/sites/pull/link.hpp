@@ -27,7 +27,7 @@ class Link : public std::enable_shared_from_this<Link> {
   Link& operator=(const Link&) = delete;
   ~Link() { channel_->drop_waiters(); }
 
-  /// Takes this node's replicas of the partitions that it pulls, and wire::SiteRead::direct. Call it once a second.
+  /// Takes this node's replicas of at least the assigned partitions, and wire::SiteRead::direct. Call it once a second.
   void advance(const std::vector<storage::PartitionSurvey>& replicas, std::vector<ClusterId> direct_sites);
   /// Releases all other partitions. It needs no survey, so it also works while the disk hangs.
   void keep_only(const std::vector<PartitionId>& pulled);
@@ -40,7 +40,7 @@ class Link : public std::enable_shared_from_this<Link> {
 
   // These need no Runner::run().
   std::vector<wire::Confirmation> progress() const { return checkpoints_->progress(); }
-  std::optional<Error> problem(Instant now) const;
+  std::optional<Problem> problem(Instant now) const;
   wire::LinkReport report(const ring::Link& link, const port::View& view) const;
 
  private:
@@ -51,6 +51,7 @@ class Link : public std::enable_shared_from_this<Link> {
   const homes::Service& homes_;
   std::shared_ptr<Channel> channel_;
   std::shared_ptr<Partitions> partitions_ = std::make_shared<Partitions>();
+  std::vector<PartitionId> assigned_;
   std::shared_ptr<Reader> reader_;
   std::shared_ptr<Checkpoints> checkpoints_;
 

@@ -33,8 +33,7 @@ void Links::poll() {
   const auto unknown_before = std::exchange(unknown_since_, {});
   if (is_stopped_ || (sites.empty() && links_.empty())) return polled_at_.reset();
   note_absence();
-  pulled_ = runner_.ring().partitions_of(runner_.self());
-  std::erase_if(pulled_, [this](PartitionId id) { return !local_.is_puller(id); });
+  pulled_ = partitions_pulled_from({});
 
   for (const ring::Consumer& consumer : sites.consumers) {
     if (std::ranges::all_of(pulled_, [&](PartitionId id) { return progress_of(consumer, id).delivered_ms != 0; }))
@@ -45,7 +44,14 @@ void Links::poll() {
   measure_backlogs();
   follow_policy();
   if (!links_.empty() && !std::exchange(is_surveying_, true))
-    runner_.store<storage::SurveyAnswer>(storage::Survey{pulled_}, std::bind_front(&Links::on_surveyed, this));
+    runner_.store<storage::SurveyAnswer>(storage::Survey{{surveyed_.begin(), surveyed_.end()}},
+                                         std::bind_front(&Links::on_surveyed, this));
+}
+
+std::vector<PartitionId> Links::partitions_pulled_from(ClusterId source) const {
+  std::vector<PartitionId> partitions = runner_.ring().partitions_of(runner_.self());
+  std::erase_if(partitions, [&](PartitionId id) { return !local_.is_puller(id, source); });
+  return partitions;
 }
 
 void Links::note_absence() {
@@ -60,13 +66,16 @@ void Links::note_absence() {
 void Links::follow_policy() {
   auto former = std::exchange(links_, {});
   std::vector<homes::Assignment> assignments;
+  surveyed_.clear();
   for (const ring::Link& named : runner_.ring().policy().sites.links) {
     if (is_stopped_) break;
     links_.insert(former.extract(named.cluster));
     std::shared_ptr<Link>& link = links_[named.cluster];
     if (!link) link = std::make_shared<Link>(local_, named.cluster, large_rows_, homes_);
-    link->keep_only(pulled_);
-    assignments.push_back({homes::source_of(named), pulled_, !named.paused});
+    std::vector<PartitionId> share = partitions_pulled_from(named.cluster);
+    link->keep_only(share);
+    surveyed_.insert(share.begin(), share.end());
+    assignments.push_back({homes::source_of(named), std::move(share), !named.paused});
   }
   for (const auto& [source, link] : former) link->close();
   homes_.poll(assignments);
@@ -158,6 +167,7 @@ wire::LinkProgressReply Links::progress(const wire::LinkProgress& request) const
     if (const auto error = link.problem(runner_.now())) {
       reply.problem = error->message;
       reply.refused = is_refusal(*error);
+      reply.key = error->key;
     }
   }
   return reply;

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ class Links {
  private:
   void on_surveyed(Result<storage::SurveyAnswer> answer);
   void follow_policy();
+  std::vector<PartitionId> partitions_pulled_from(ClusterId source) const;
   /// Updates `absent_until_`.
   void note_absence();
   /// Returns whether the consumer's last confirmation is too old to tell how much data waits for it.
@@ -40,7 +42,8 @@ class Links {
   homes::Service& homes_;
   LargeRows large_rows_;
   std::map<ClusterId, std::shared_ptr<Link>> links_;
-  std::vector<PartitionId> pulled_;
+  std::vector<PartitionId> pulled_;  ///< unless a source is out of reach; this node reports on their consumers
+  std::set<PartitionId> surveyed_;   ///< those that it pulls from any source
   /// For each consumer with a partition whose progress is unknown: since when that is so.
   std::map<std::string, Instant> unknown_since_;
   /// The estimated bytes that wait for an overdue consumer.

@@ -96,13 +96,17 @@ void PageBatch::store(std::function<void(bool)> then) && {
     for (const auto& [partition, number] : jobs) {
       partition->jobs.end(number);
       const auto failure = std::ranges::find(failed, partition->id, &FailedPartition::partition);
-      if (failure == failed.end())
+      if (failure == failed.end()) {
         partition->on_progress();
-      else if (failure->error.code == ErrorCode::too_many_siblings)
-        partition->on_stuck(failure->error);
+        continue;
+      }
+      const ErrorCode code = failure->error.code;
+      const Problem problem({code, "this site cannot store its rows: " + failure->error.message}, failure->error.key);
+      // The pass of a full site goes on, so that it gets the deletes that free it.
+      if (code == ErrorCode::too_many_siblings || code == ErrorCode::disk_full)
+        partition->on_stuck(problem);
       else
-        partition->restart({failure->error.code, "this site cannot store its rows: " + failure->error.message},
-                           runner.now());
+        partition->restart(problem, runner.now());
     }
     then(failed.empty());
   };

@@ -20,7 +20,7 @@ void Jobs::end(std::uint64_t job) {
   ensure(was_running, "a job ends once");
 }
 
-void Failures::add(Error error) {
+void Failures::add(Problem error) {
   ++count;
   last = std::move(error);
 }
@@ -52,7 +52,8 @@ void Partition::set_behind(bool is_behind, Instant now) {
 
 void Partition::on_no_news(Instant now) {
   behind_since.reset();
-  if (position.is_in_pass()) return restart({ErrorCode::malformed, "the other site has not continued its pass"}, now);
+  if (position.is_in_pass())
+    return restart(Error{ErrorCode::malformed, "the other site has not continued its pass"}, now);
   position.on_no_news();
   unread_bytes = 0;
   if (!jobs.has_any_before(jobs.next())) on_progress();
@@ -68,13 +69,13 @@ void Partition::on_withheld(Instant now) {
   retry_at = std::max(retry_at, now + first_read_backoff);
 }
 
-void Partition::back_off(Error error, Instant now) {
+void Partition::back_off(Problem error, Instant now) {
   if (now < retry_at) return;  // several pages have met one fault
   retry_at = now + backoff(first_read_backoff, 16 * first_read_backoff, failures_.count);
   failures_.add(std::move(error));
 }
 
-void Partition::restart(Error error, Instant now) {
+void Partition::restart(Problem error, Instant now) {
   back_off(std::move(error), now);
   position.restart();
   expectation_ = {};
@@ -86,7 +87,7 @@ void Partition::force_resync() {
   ++restarts;
 }
 
-void Partition::on_stuck(Error error) {
+void Partition::on_stuck(Problem error) {
   if (!std::exchange(is_stuck_, true)) stuck_rows_.add(std::move(error));
 }
 
@@ -96,7 +97,7 @@ void Partition::clear_failures() {
   retry_at = {};
 }
 
-std::optional<Error> Partition::problem() const {
+std::optional<Problem> Partition::problem() const {
   if (failures_.count >= 4) return failures_.last;
   if (stuck_rows_.count >= 2) return stuck_rows_.last;
   return std::nullopt;

@@ -8,6 +8,7 @@
 
 #include "sites/pull/position.hpp"
 #include "sites/pull/targets.hpp"
+#include "sites/replicas/problem.hpp"
 
 namespace starling::sites {
 
@@ -28,9 +29,9 @@ class Jobs {
 /// Counts the failures in a row.
 struct Failures {
   std::uint32_t count{};
-  Error last{};
+  Problem last{};
 
-  void add(Error error);
+  void add(Problem error);
 };
 
 /// A puller's state of one partition of one link. It is only in memory: a new puller starts from its replica's `seen`.
@@ -77,20 +78,20 @@ class Partition {
   /// Does so after a pause, because the last pass has withheld dots.
   void on_withheld(Instant now);
   /// Delays the next read.
-  void back_off(Error error, Instant now);
+  void back_off(Problem error, Instant now);
   /// Does so too, and begins the pass again.
-  void restart(Error error, Instant now);
+  void restart(Problem error, Instant now);
   void force_resync();
   bool is_resyncing() const { return position.is_resyncing() || resyncs > 0; }
   /// Reports that a read has succeeded, and that its rows are stored.
   void on_progress() { failures_ = {}; }
   /// Reports a row that could not be stored. It holds up no other row, and is asked for again once it is overdue.
-  void on_stuck(Error error);
+  void on_stuck(Problem error);
   /// Forgets all failures, because their cause is gone.
   void clear_failures();
 
   /// Returns the error that keeps the partition from advancing, unless it may still be a passing one.
-  std::optional<Error> problem() const;
+  std::optional<Problem> problem() const;
 
  private:
   /// Dots that should be here soon after the jobs before `next_job` have ended.

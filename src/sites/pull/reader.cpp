@@ -129,7 +129,9 @@ void Reader::take_pages(Call call, wire::SiteReadReply reply) {
     if (!asked) continue;
     restore_known_actors(page, asked.mapped().since);
     const auto& partition = asked.mapped().partition;
-    if (const auto added = batch.add(partition, std::move(page)); !added) partition->restart(added.error(), now);
+    Bytes error_key = std::move(page.error_key);
+    if (const auto added = batch.add(partition, std::move(page)); !added)
+      partition->restart({added.error(), std::move(error_key)}, now);
     partition->set_behind(partition->position.is_in_pass(), now);
   }
   for (const PartitionId id : reply.postponed)

@@ -59,7 +59,8 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
 
   void compare(const Result<>& admitted) {
     const PartitionId id = partition_->id;
-    if (partition_->is_released || !channel_->is_open() || !channel_->local().is_puller(id)) return give_up();
+    if (partition_->is_released || !channel_->is_open() || !channel_->local().is_puller(id, channel_->source()))
+      return give_up();
     if (!admitted) return retry(admitted.error());
     const storage::RemainingKeys keys{id, runner_.ring().first_token(id), runner_.ring().last_token(id), compared_to_};
     const std::uint64_t hlc = runner_.view().time.earliest.unix_ms << 16;

@@ -22,7 +22,7 @@ struct Applier::PageQuorum {
   PartitionId partition;
   std::vector<ring::PreferenceList> lists{};  ///< each needs a majority
   std::set<NodeId> stored{};
-  std::map<NodeId, Error> refused{};
+  std::map<NodeId, Problem> refused{};
   std::set<NodeId> claimants{};  ///< may be the only holders of a relayed dot
   causal::Seen lacking{};        ///< the relayed dots that none of `stored` has
 
@@ -133,7 +133,7 @@ void Applier::record(Round& round, NodeId replica, const std::vector<std::size_t
   for (std::size_t i = 0; i < indexes.size(); ++i) {
     PageQuorum& page = round.pages[indexes[i]];
     if (const std::optional<Error> error = reply ? reply->partitions[i].error : reply.error())
-      page.refused.emplace(replica, *error);
+      page.refused.emplace(replica, Problem(*error, reply ? reply->partitions[i].error_key : Bytes()));
     else
       page.on_stored(replica, reply->partitions[i].lacking);
     if (causal::Seen unclaimed = page.take_unclaimed(); !unclaimed.empty())

@@ -6,13 +6,14 @@
 #include <memory>
 #include <vector>
 
+#include "sites/replicas/problem.hpp"
 #include "sites/runner/runner.hpp"
 
 namespace starling::sites {
 
 struct FailedPartition {
   PartitionId partition;
-  Error error;
+  Problem error;
 };
 
 /// Returns the size of the rows' keys and objects.

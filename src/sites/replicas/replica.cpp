@@ -7,7 +7,6 @@
 
 #include "base/hash.hpp"
 #include "base/planted.hpp"
-#include "base/printable.hpp"
 #include "causal/attempts.hpp"
 #include "causal/codec.hpp"
 #include "sites/replicas/applier.hpp"
@@ -26,12 +25,12 @@ Result<ring::Key> key_in(PartitionId partition, Bytes bytes, const ring::Ring& r
   return key;
 }
 
-Error too_large_to_cross(const storage::UnseenRow& row) {
-  return {ErrorCode::invalid,
-          fmt::format("the siblings of the key '{}' in the bucket '{}' have {} MiB, and a link carries at most {} MiB "
-                      "of one key: resolve them at the other site",
-                      printable(row.key.key()), printable(row.key.bucket()), row.object.size() >> 20,
-                      wire::object_bytes_max >> 20)};
+wire::PartitionPage too_large_to_cross(PartitionId partition, const storage::UnseenRow& row) {
+  Error error{ErrorCode::invalid,
+              fmt::format("the siblings of a key have {} MiB, and a link carries at most {} MiB of one key: resolve "
+                          "them at the other site",
+                          row.object.size() >> 20, wire::object_bytes_max >> 20)};
+  return {.partition = partition, .error = std::move(error), .error_key = row.key.bytes};
 }
 
 wire::PartitionPage page_for_sink(storage::ChangedRows found, wire::ReplicaBoot replica) {
@@ -46,7 +45,7 @@ wire::PartitionPage page_for_sink(storage::ChangedRows found, wire::ReplicaBoot 
                            .resync_held = found.resync ? std::optional(causal::Seen()) : std::nullopt,
                            .bytes_left = found.bytes_left};
   for (storage::UnseenRow& row : found.rows) {
-    if (row.object.size() > wire::object_bytes_max) return {found.partition, too_large_to_cross(row)};
+    if (row.object.size() > wire::object_bytes_max) return too_large_to_cross(found.partition, row);
     if (planted(Bug::tombstones_not_sent) && !causal::decode_object(row.object)->live()) continue;
     causal::strip_replaced_ids(row.object);
     page.rows.push_back({std::move(row.key.bytes), std::move(row.object)});
@@ -237,6 +236,7 @@ void Replica::merge(NodeId puller, wire::ReplicaApply request, Callback<wire::Re
     for (auto& result : reply.partitions) {
       if (result.error) continue;
       result.error = std::move(merged->error);
+      result.error_key = std::move(merged->error_key);
       result.lacking = std::move(merged->lacking);
       if (merged->is_behind) note_behind(puller, result.partition);
       ++merged;
@@ -253,9 +253,10 @@ void Replica::note_behind(NodeId puller, PartitionId partition) {
 }
 
 void Replica::on_delivered(NodeId, const wire::LinkDelivered& report, const Callback<wire::Acknowledged>& then) {
-  if (runner_.ring().policy().sites.find_link(report.source) != nullptr)
-    for (const auto& [partition, time_ms] : report.partitions)
-      if (check_owner(partition)) progress_.deliver(report.source, partition, time_ms);
+  if (runner_.ring().policy().sites.find_link(report.source) == nullptr) return then(wire::Acknowledged{});
+  if (report.served) progress_.set_served(report.source, *report.served);
+  for (const auto& [partition, time_ms] : report.partitions)
+    if (check_owner(partition)) progress_.deliver(report.source, partition, time_ms);
   then(wire::Acknowledged{});
 }
 

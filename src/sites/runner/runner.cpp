@@ -7,12 +7,15 @@
 
 #include "port/asker.hpp"
 #include "port/own_request.hpp"
+#include "sites/runner/foreign_answers.hpp"
 #include "wire/object_bytes.hpp"
 
 namespace starling::sites {
 namespace {
 
 constexpr Duration member_timeout = 2s;
+/// After this time, a site that has refused the newest version may have been upgraded.
+constexpr Duration version_retry = 1min;
 
 port::ClientToken token_for(port::Ticket timer) { return {port::first_core_token + timer.number}; }
 
@@ -23,8 +26,9 @@ bool carries_rows(const wire::SiteMessage& message) {
   return std::holds_alternative<wire::ReplicaApply>(message);
 }
 
-Result<Bytes> encode_for_member(const wire::SiteMessage& message) {
-  Bytes payload = wire::encode_site_message({}, message);
+Result<Bytes> encode_for_member(const wire::SiteMessage& message, wire::Version version) {
+  if (version < wire::first_version_of(message)) return fail(ErrorCode::unsupported, "a member runs an older release");
+  Bytes payload = wire::encode_site_message({}, message, version);
   if (payload.size() <= wire::feed_payload_max) return payload;
   return fail(ErrorCode::invalid, fmt::format("{} bytes are too many for one message between nodes", payload.size()));
 }
@@ -135,21 +139,23 @@ void Runner::start_ask(NodeId node, wire::SiteMessage request, OnMessage then, D
       handlers_.handle(self_, std::move(request), answer);
     });
   if (!view().peers.reachable(node)) return answer(fail(ErrorCode::unavailable, "a replica is unreachable"));
-  auto payload = encode_for_member(request);
+  const bool is_new = view().peers.supports(node, ring::Feature::site_messages_2);
+  auto payload = encode_for_member(request, is_new ? wire::site_version : wire::oldest_site_version);
   if (!payload) return answer(std::unexpected(std::move(payload.error())));
   out().send(node, wire::FeedRequest{id, ring().epoch(), *std::move(payload), carries_rows(request)});
 }
 
 void Runner::on_message(NodeId from, const wire::FeedRequest& request) {
-  const auto respond = [this, from, id = request.request](const Result<wire::SiteMessage>& reply) {
-    Result<Bytes> payload = reply ? encode_for_member(*reply) : std::unexpected(reply.error());
+  auto decoded = wire::decode_site_message(request.payload);
+  const wire::Version version = decoded ? decoded->version : wire::oldest_site_version;
+  const auto respond = [this, from, id = request.request, version](const Result<wire::SiteMessage>& reply) {
+    Result<Bytes> payload = reply ? encode_for_member(*reply, version) : std::unexpected(reply.error());
     if (!payload) return out().send(from, wire::FeedReply{id, std::move(payload.error()), ring().epoch()});
     out().send(from, wire::FeedReply{id, std::nullopt, ring().epoch(), *std::move(payload), carries_rows(*reply)});
   };
-  auto message = message_in(request.payload);
-  if (message) return handlers_.handle(from, *std::move(message), respond);
-  out().notice(port::NoticeKind::message_malformed, port::Severity::warning, from, message.error().message);
-  respond(message);
+  if (decoded) return handlers_.handle(from, std::move(decoded->message), respond);
+  out().notice(port::NoticeKind::message_malformed, port::Severity::warning, from, decoded.error().message);
+  respond(std::unexpected(decoded.error()));
 }
 
 void Runner::on_message(NodeId from, const wire::FeedReply& reply) {
@@ -185,8 +191,25 @@ void Runner::poll() {
 
 void Runner::start_call(port::SiteRoute route, ClusterId source, const wire::SiteMessage& request, OnMessage then) {
   route.endpoint.cluster = source;
+  route.answer_bytes_max = answer_bytes_max(request);
+  if (source && now() < older_until_[source])
+    return start_call(route, request, wire::oldest_site_version, std::move(then));
+  const auto fall_back = [this, route, request, then = std::move(then)](Result<wire::SiteMessage> reply) {
+    if (reply || reply.error().code != ErrorCode::unsupported) return then(std::move(reply));
+    start_call(route, request, wire::oldest_site_version,
+               [this, site = route.endpoint.cluster, then](Result<wire::SiteMessage> older) {
+                 if (older) older_until_[site] = now() + version_retry;
+                 then(std::move(older));
+               });
+  };
+  start_call(route, request, wire::site_version, fall_back);
+}
+
+void Runner::start_call(port::SiteRoute route, const wire::SiteMessage& request, wire::Version version,
+                        OnMessage then) {
+  const ClusterId source = route.endpoint.cluster;
   const DeltaSender::Series series{source, request.index(), route.wait > Duration()};
-  Bytes full = wire::encode_site_message({ring().cluster(), source}, request);
+  Bytes full = wire::encode_site_message({ring().cluster(), source}, request, version);
   Bytes shortened = deltas_.shorten(series, full);
   const OnMessage finish = [this, series, full, then = std::move(then)](Result<wire::SiteMessage> reply) {
     if (reply) deltas_.on_answered(series, full);
@@ -205,8 +228,12 @@ void Runner::send_call(port::SiteRoute route, Bytes payload, OnMessage then) {
 }
 
 void Runner::on_answer(port::SiteAnswer answer) {
-  if (auto call = calls_.extract(answer.ticket))
-    call.mapped()(answer.payload ? message_in(*answer.payload) : std::unexpected(std::move(answer.payload.error())));
+  const auto call = calls_.extract(answer.ticket);
+  if (!call) return;
+  auto message = answer.payload ? message_in(*answer.payload) : std::unexpected(std::move(answer.payload.error()));
+  answer.payload = Bytes();
+  tame_texts(message);
+  call.mapped()(std::move(message));
 }
 
 }  // namespace starling::sites

@@ -91,6 +91,7 @@ class Runner {
   void start_request(port::ClientRequest request, Callback<port::ClientReply> then);
   void start_ask(NodeId node, wire::SiteMessage request, OnMessage then, Duration wait);
   void start_call(port::SiteRoute route, ClusterId source, const wire::SiteMessage& request, OnMessage then);
+  void start_call(port::SiteRoute route, const wire::SiteMessage& request, wire::Version version, OnMessage then);
   void send_call(port::SiteRoute route, Bytes payload, OnMessage then);
   void answer_soon(OnMessage then, Result<wire::SiteMessage> reply);
   void fail_questions(const std::function<bool(Question&)>& has_failed, const char* why);
@@ -111,6 +112,7 @@ class Runner {
   std::map<wire::RequestId, Question> questions_;
   std::map<port::Ticket, OnMessage> calls_;
   DeltaSender deltas_;
+  std::map<ClusterId, Instant> older_until_;  ///< the sites that have lately refused the newest version
 };
 
 }  // namespace starling::sites

@@ -67,14 +67,27 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
   if (!decoded) return answer(client, std::unexpected(decoded.error()));
   const auto caller = identify_caller(runner_.ring(), *decoded, request.requester);
   if (!caller) return answer(client, std::unexpected(caller.error()));
+  const bool is_open_to_all = is_introduction(decoded->message);
+  if (const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(caller->site);
+      !is_open_to_all && consumer->closed) {
+    open(*consumer);
+    return answer(client, fail(ErrorCode::unavailable, "the other site is reopening the link after a long silence"));
+  }
   // A poll that was waiting when its link was paused or removed must not carry later writes.
-  const auto on_handled = [this, client, site = caller->site,
-                           is_open_to_all = is_introduction(decoded->message)](const Result<wire::SiteMessage>& reply) {
+  const auto on_handled = [this, client, site = caller->site, is_open_to_all,
+                           version = decoded->version](const Result<wire::SiteMessage>& reply) {
     const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(site);
-    if (is_open_to_all || (consumer != nullptr && !consumer->paused)) return answer(client, reply);
+    if (is_open_to_all || (consumer != nullptr && consumer->is_served())) return answer(client, reply, version);
     answer(client, fail(ErrorCode::unavailable, "the other site has just paused or removed the link"));
   };
   handlers_.handle(*caller, std::move(decoded->message), on_handled);
+}
+
+void SiteServer::open(const ring::Consumer& consumer) {
+  if (!opening_.insert(consumer.cluster).second) return;
+  const auto change = ring::policy_change({.kind = ring::SitesChange::Kind::open, .name = consumer.name});
+  runner_.request<port::PolicyReply>(port::PolicyRequest{change},
+                                     [this, site = consumer.cluster](const auto&) { opening_.erase(site); });
 }
 
 void SiteServer::on_stop() {
@@ -82,10 +95,10 @@ void SiteServer::on_stop() {
     answer(*unanswered_.begin(), fail(ErrorCode::not_ready, "the node is stopping; ask another node"));
 }
 
-void SiteServer::answer(port::ClientToken client, const Result<wire::SiteMessage>& reply) {
+void SiteServer::answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version) {
   if (unanswered_.erase(client) == 0) return;
   if (!reply) return runner_.out().answer(client, port::Failure{reply.error()});
-  runner_.out().answer(client, port::SiteReply{wire::encode_site_message({}, *reply)});
+  runner_.out().answer(client, port::SiteReply{wire::encode_site_message({}, *reply, version)});
 }
 
 }  // namespace starling::sites

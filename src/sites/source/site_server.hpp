@@ -13,6 +13,11 @@ struct Caller {
   ClusterId site;
   std::string consumer;  ///< its name in the policy; empty if it has none, or if that belongs to another user
   std::optional<ring::Requester> requester;
+
+  /// Returns port::PolicyRequest::author for a change that it causes.
+  std::string author() const {
+    return requester ? requester->name : "site " + (consumer.empty() ? to_string(site) : consumer);
+  }
 };
 
 /// Decides whether this cluster serves a request of another site.
@@ -34,12 +39,15 @@ class SiteServer {
   void on_stop();
 
  private:
-  void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply);
+  void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version = {});
+  /// Lets a closed consumer be served again.
+  void open(const ring::Consumer& consumer);
 
   Runner& runner_;
   DeltaReceiver deltas_;
   Handlers<const Caller&> handlers_;
   std::set<port::ClientToken> unanswered_;
+  std::set<ClusterId> opening_;
 };
 
 }  // namespace starling::sites

@@ -172,6 +172,51 @@ std::vector<Violation> touch_during_cut() {
   return scene.judge();
 }
 
+std::vector<Violation> touch_during_suspension() {
+  LinkedPair scene;
+  scene.run(0, {.kind = Op::Kind::put, .key = 1, .ttl = 20s});
+  scene.wait_all();
+  scene.change(1, ring::SitesChange::Kind::pause, 0);
+  scene.run_for(3s);
+  scene.run(0, {.kind = Op::Kind::touch, .key = 1, .ttl = 1h});
+  scene.run_for(1min);
+  scene.change(1, ring::SitesChange::Kind::resume, 0);
+  scene.wait_all();
+  scene.get(0, 1);
+  return scene.judge();
+}
+
+Result<port::AtomicReply> operate(SitesScene& scene, SiteIndex at, wire::AtomicOperation operation) {
+  return scene.request<port::AtomicReply>(
+      at, port::AtomicRequest{ring::Key::make_atomic("b", "k").value(), std::move(operation)});
+}
+
+std::vector<Violation> clock_excursion_at_copy() {
+  LinkedPair scene;
+  scene.demand(operate(scene, 0, {.kind = wire::AtomicOperation::Kind::put, .value = "v", .ttl_ms = 3'600'000}));
+  scene.wait_all();
+  for (const auto by : {2h, -2h}) {
+    for (HostIndex host = 0; host < 3; ++host) scene.world(1).host(host).clock().jump(by);
+    scene.run_for(90s);
+    if (by > 0h && operate(scene, 1, {}).value().found()) return {{"expiry", "a copy shows after its deadline"}};
+  }
+  if (!operate(scene, 1, {}).value().found()) return {{"copies", "the copy is gone"}};
+  return scene.judge();
+}
+
+std::vector<Violation> retry_at_new_home() {
+  LinkedPair scene;
+  wire::AtomicOperation add{
+      .kind = wire::AtomicOperation::Kind::add, .addend = 1, .request_id = 7, .session = 8, .sequence = 1};
+  const Instant began = scene.now();
+  scene.demand(operate(scene, 0, add));
+  scene.demand(scene.ask(1, port::PromoteRequest{.all = true}));
+  add.retry_age_ms = (scene.now() - began) / 1ms;
+  const auto repeated = operate(scene, 1, add);
+  if (!repeated || repeated->value != "1") return {{"homes", "the retry is not answered as the first attempt was"}};
+  return scene.judge();
+}
+
 std::vector<Violation> writes_during_suspension() {
   LinkedPair scene;
   for (std::size_t key = 0; key < 10; ++key) scene.put(0, key);
@@ -354,6 +399,9 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::delivered_early, "crossing", "rows take longer than checkpoints", wait_behind_slow_rows},
     {Bug::reaped_before_confirmed, "cost", "a key is deleted during a long cut", delete_during_long_cut},
     {Bug::expired_before_delivered, "expiry", "a session is extended during a cut", touch_during_cut},
+    {Bug::expired_while_suspended, "expiry", "a session is extended during a suspension", touch_during_suspension},
+    {Bug::copy_expires_itself, "copies", "the clocks of a standby are ahead for a while", clock_excursion_at_copy},
+    {Bug::receipts_not_copied, "homes", "a write is retried at the new home", retry_at_new_home},
     {Bug::resync_skipped, "crossing", "tombstones are reaped during a suspension", writes_during_suspension},
     {Bug::resync_deletes_unseen, "reads", "the sink writes during a suspension", writes_during_suspension},
     {Bug::aliases_not_offered, "crossing", "a value's only replica is down", delete_past_silent_replica},

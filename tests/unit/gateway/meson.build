@@ -5,6 +5,6 @@ test('unit gateway', executable('unit_gateway',
   'large_transfer_test.cpp', 'large_value_test.cpp', 'methods_test.cpp', 'repair_test.cpp', 'stream_test.cpp',
   'budget_test.cpp', 'method_table_test.cpp', 'streaming_test.cpp', 'text_session_test.cpp',
   'item_kind_test.cpp', 'one_step_test.cpp',
-  'atomic_test.cpp', 'expiry_test.cpp', 'items_test.cpp', 'login_test.cpp', 'other_kind_test.cpp', 'permissions_test.cpp', 'user_limits_test.cpp', 'watch_test.cpp',
+  'atomic_test.cpp', 'expiry_test.cpp', 'items_test.cpp', 'login_test.cpp', 'other_kind_test.cpp', 'permissions_test.cpp', 'policy_audit_test.cpp', 'user_limits_test.cpp', 'watch_test.cpp',
   dependencies: [gateway, test_main]),
   env: {'ERRORS': meson.project_source_root() / 'docs/reference/errors.md'}, suite: ['unit', 'gateway', 'protocol'], timeout: 120)

@@ -21,6 +21,7 @@ std::map<std::string, Names> expected_callers() {
   const std::vector<std::pair<Names, Names>> rows{
       {"ping hello cluster.ring cluster.http_members node.documents node.info node.health node.ready bucket.list",
        everybody},
+      {"node.home", everybody},
       {"kv.get kv.exists kv.mget kv.scan kv.read atomic.get atomic.watch atomic.scan",
        "reader writer read_all write_all backup"},
       {"item.get item.query item.count item.watch item.scan item.collections",
@@ -111,7 +112,7 @@ void check_matrix(SecurityMode mode) {
       std::string expected = user == "admin" || user == "key" || callers.at(name).contains(user) ? "OK" : "DENIED";
       if (unknown) expected = "UNAUTHENTICATED";
       if (anonymous && mode == SecurityMode::mixed && !name.starts_with("user.")) expected = "OK";
-      if (name == "node.health" || name == "node.ready") expected = "OK";
+      if (name == "node.health" || name == "node.ready" || name == "node.home") expected = "OK";
       if (mode == SecurityMode::open) expected = name.starts_with("user.") ? "UNSUPPORTED" : "OK";
       CAPTURE(sample.bytes);
       CAPTURE(user);
@@ -270,6 +271,23 @@ TEST_CASE("a scan signs its handles, and its cursor hides the keys of other buck
   CHECK(std::get<port::ScanRequest>(asked.at(2).request).cursor == cursor);
   encrypted.back() ^= 1;
   CHECK(store.rpc("reader", "kv.scan", array(map("cursor", bin(encrypted)))) == "INVALID");
+}
+
+TEST_CASE("a link's problem names its key only to those who may read it") {
+  port::StatusReply status;
+  status.links.emplace_back().problem = "a chunk is lost";
+  status.links.back().key = ring::Key::make("payroll", "secret-name").value().bytes;
+  for (const std::string user : {"monitor", "admin"}) {
+    Secured store;
+    const auto session = store.connect(Via::msgpack);
+    std::vector<Asked> asked;
+    session->feed(with_token(Via::msgpack, request(1, "cluster.status", array()), "stl_" + user), asked);
+    session->reply(asked.at(1).id, status);
+    Bytes output;
+    session->take_output(output);
+    CHECK(output.contains("a chunk is lost"));
+    CHECK(output.contains("secret-name") == (user == "admin"));
+  }
 }
 
 TEST_CASE("a monitor sees uploads without their keys") {

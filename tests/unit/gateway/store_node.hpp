@@ -71,6 +71,7 @@ struct StoreNode {
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
   static port::PolicyReply canned(const port::PolicyRequest&) { return {}; }
   static port::SiteReply canned(const port::SiteRequest&) { return {}; }
+  static port::PolicyReply canned(const port::LinkResumeRequest&) { return {}; }
   static port::LinkAddReply canned(const port::LinkAddRequest&) { return {}; }
   static port::LinkWaitReply canned(const port::LinkWaitRequest&) { return {}; }
   static port::LinkVerifyReply canned(const port::LinkVerifyRequest&) { return {}; }

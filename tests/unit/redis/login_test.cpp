@@ -47,7 +47,7 @@ std::map<std::string, Names> allowed_users() {
        "zremrangebyscore zremrangebylex zpopmin zpopmax zmpop eval evalsha rename renamenx copy",
        "admin write_all writer"},
       {"flushall", "admin write_all"},
-      {"hello select ping echo time info client config command multi exec discard unwatch",
+      {"hello select ping role echo time info client config command multi exec discard unwatch",
        "admin backup monitor other read_all reader write_all writer"}};
   std::map<std::string, Names> allowed;
   for (const auto& [names, users] : rows)

@@ -35,9 +35,10 @@ class SiteCaller final : public EventSink {
         waking_.get(), [](uv_timer_t*) {}, 5, 5);
   }
 
-  Result<Bytes> call(bool elsewhere = false) {
+  Result<Bytes> call(bool elsewhere = false, std::size_t answer_bytes_max = UINT32_MAX) {
     answer_.reset();
-    calls_.start({{}, {.endpoint = endpoint_, .elsewhere = elsewhere}, "request"});
+    calls_.start(
+        {{}, {.endpoint = endpoint_, .elsewhere = elsewhere, .answer_bytes_max = answer_bytes_max}, "request"});
     while (!answer_) turn();
     return *answer_;
   }
@@ -125,6 +126,15 @@ TEST_CASE("a site's error keeps a code that the client library does not have") {
   REQUIRE(!answer.has_value());
   CHECK(answer.error().code == ErrorCode::stale_ring);
   CHECK(answer.error().message == "says node");
+}
+
+TEST_CASE("an answer that is too long for its request fails the call") {
+  client::FakeNode node("node", [](std::string_view, wire::Reader) {
+    return client::FakeNode::result([](wire::Packer& packer) { wire::pack_bin(packer, Bytes(1 << 20, 'x')); });
+  });
+  node.set_cluster(to_string(source_cluster));
+  CHECK(!SiteCaller({.addresses = {node.address()}}).call(false, 1000).has_value());
+  CHECK(SiteCaller({.addresses = {node.address()}}).call(false, 1 << 20).has_value());
 }
 
 TEST_CASE("a link's login cannot make a node read files") {

@@ -74,10 +74,14 @@ class Sampler {
 };
 
 /// Returns the name and the bytes of a site message of each kind.
-inline std::vector<std::pair<std::string, Bytes>> sample_site_messages() {
-  return []<class... T>(Type<std::variant<T...>>) -> std::vector<std::pair<std::string, Bytes>> {
-    return {{std::string(kind(Type<T>{}).name), encode_site_message({{1}, {2}}, Sampler().sample<T>())}...};
-  }(Type<SiteMessage::variant>{});
+inline std::vector<std::pair<std::string, Bytes>> sample_site_messages(Version version = site_version) {
+  std::vector<std::pair<std::string, Bytes>> all;
+  const auto add = [&]<class One>(Type<One> type) {
+    if (version >= kind(type).since)
+      all.emplace_back(kind(type).name, encode_site_message({{1}, {2}}, Sampler().sample<One>(), version));
+  };
+  [&]<class... T>(Type<std::variant<T...>>) { (add(Type<T>{}), ...); }(Type<SiteMessage::variant>{});
+  return all;
 }
 
 }  // namespace starling::wire

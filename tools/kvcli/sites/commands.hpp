@@ -20,6 +20,7 @@ struct LinkArguments {
   std::string user;
   std::chrono::milliseconds wait_max = std::chrono::milliseconds::max();
   bool repair{};
+  bool force{};
   api::PromoteOptions promotion;
 };
 

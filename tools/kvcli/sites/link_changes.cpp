@@ -75,7 +75,7 @@ ExitCode report_link_error(const api::Error& error) {
 ExitCode add_link(Session& session, api::Client& client, const LinkArguments& arguments) {
   const auto source = read_link_source(arguments);
   if (!source) return report_usage("--link-login: " + source.error().message);
-  const auto added = links_of(session, client).add(arguments.name, *source, arguments.home);
+  const auto added = links_of(session, client).add(arguments.name, *source, arguments.home, arguments.force);
   if (!added) return report_link_error(added.error());
   return print_with_homes(session, client, *added,
                           fmt::format("This cluster {} pulls from {}, which knows it as {}.",
@@ -99,7 +99,7 @@ ExitCode suspend_link(Session& session, api::Client& client, const LinkArguments
 }
 
 ExitCode resume_link(Session& session, api::Client& client, const LinkArguments& arguments) {
-  const auto done = api::Links(client).resume(arguments.name, arguments.direction);
+  const auto done = links_of(session, client).resume(arguments.name, arguments.direction, arguments.force);
   return print_link_change(session, done, done && done->changed ? "Resumed." : "Nothing was paused at this site.");
 }
 

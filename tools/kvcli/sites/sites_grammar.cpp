@@ -28,10 +28,11 @@ void add_link_changes(const Builder& build, CLI::App& link, const SharedLinkArgu
   add_source_options(add, *arguments)->required();
   refuse_empty_value(tools::add_flag(*add, protocol::first_home, arguments->home)->option_text("here|NAME"));
   add_source_options(on_site("set", "Change a link's addresses or login", set_link), *arguments);
+  CLI::App* suspend = on_site("suspend", "Pause the links with a site, and keep no tombstones for them", suspend_link);
+  CLI::App* resume = on_site("resume", "Continue the links with a site after a pause", resume_link);
+  for (CLI::App* command : {add, resume}) tools::add_flag(*command, protocol::force_link, arguments->force);
   for (CLI::App* command :
-       {on_site("suspend", "Pause the links with a site, and keep no garbage for them", suspend_link),
-        on_site("resume", "Continue the links with a site after a pause", resume_link),
-        on_site("remove", "End the links with a site, and keep the data", remove_link)})
+       {suspend, resume, on_site("remove", "End the links with a site, and keep the data", remove_link)})
     command->add_option("--direction", arguments->direction, std::string(protocol::link_direction.help))
         ->check(tools::one_of({"from", "to"}))
         ->option_text("from|to");

@@ -43,14 +43,26 @@ void append_link_metrics(std::vector<Metric>& metrics, const std::vector<port::L
                Metric::Type::gauge,
                {}};
   Metric suspended{"starling_link_suspended", "1 while the link is suspended or paused.", Metric::Type::gauge, {}};
+  Metric state{
+      "starling_link_state", "1 for the state of the link, as far as this node knows it.", Metric::Type::gauge, {}};
+  Metric skew{"starling_link_clock_skew_seconds",
+              "The clocks of this site are at least so far ahead of the source's, or behind if negative.",
+              Metric::Type::gauge,
+              {}};
   for (const port::LinkStatus& link : links) {
     const std::string direction(word_of(protocol::results::LinkDirection(), link.direction));
     const Metric::Labels labels{{"link", link.name}, {"direction", direction}};
     lag.samples.push_back({labels, number(link.own.lag_ms) / 1000});
     bytes.samples.push_back({labels, number(link.own.lag_bytes)});
     suspended.samples.push_back({labels, number(link.suspended ? 1 : 0)});
+    if (!link.is_consumer()) skew.samples.push_back({labels, static_cast<double>(link.skew_ms) / 1000});
+    if (!link.lag_ms) continue;  // this node reports on no partition
+    state.samples.push_back({labels, 1});
+    state.samples.back().labels.emplace_back("state", word_of(protocol::results::LinkState(), link.state));
   }
-  metrics.insert(metrics.end(), {lag, bytes, suspended});
+  metrics.insert(metrics.end(), {lag, bytes, suspended, state, skew});
+  metrics.push_back(port::gauge("starling_discarded_writes", "1 at one node while discarded atomic writes are kept.",
+                                std::ranges::any_of(links, &port::LinkStatus::has_discarded) ? 1 : 0));
 }
 
 std::string name_of_peer(const RepairStatusReply::Peer& peer) {
@@ -79,6 +91,10 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
     metrics.push_back(port::gauge("starling_backup_age_seconds", "Time since the last complete backup began.",
                                   number(*status.backup_age_ms) / 1000));
   if (!status.links.empty()) append_link_metrics(metrics, status.links);
+  if (!status.homes.empty())
+    metrics.push_back(port::gauge("starling_homes_moving",
+                                  "1 while some atomic keys take no writes, because their home moves.",
+                                  std::ranges::any_of(status.homes, &port::HomeStatus::moving) ? 1 : 0));
   metrics.push_back(members_by_state(status));
   Metric garbage{"starling_garbage",
                  "Rows on this node, and chunk bytes in the cluster, that wait to be reclaimed.",

@@ -83,6 +83,8 @@ class DocumentCodec final : public Codec {
     if (endpoint_.route->format == Format::openapi) return {200, "application/json", Bytes(openapi)};
     const auto* status = std::get_if<port::StatusReply>(&outcome);
     if (status == nullptr) return text(200, "ok");
+    if (status->passes_probe() && endpoint_.method == &protocol::method("node.home"))
+      return is_home(*status) ? text(200, "home") : text(503, "not the home");
     if (status->passes_probe()) return text(200, "ready");
     std::string why = status->unready.empty() ? "not ready" : "not ready: " + status->unready;
     for (const port::Problem& problem : status->problems) why += fmt::format("\n{}: {}", problem.what, problem.advice);
@@ -94,6 +96,14 @@ class DocumentCodec final : public Codec {
   }
 
  private:
+  bool is_home(const port::StatusReply& status) const {
+    const auto given = endpoint_.target.query.find("bucket");
+    const Bytes bucket = given == endpoint_.target.query.end() ? Bytes() : Bytes(given->second);
+    for (const port::HomeStatus& home : status.homes)
+      if (home.bucket.value_or(bucket) == bucket) return home.site == ring::own_site_name && !home.moving;
+    return true;
+  }
+
   static Response text(std::uint16_t status, const std::string& line) {
     return {status, "text/plain; charset=utf-8", line + "\n"};
   }

@@ -3,7 +3,7 @@
 #include <deque>
 #include <functional>
 
-#include "sites/commands/digests.hpp"
+#include "sites/compare/digests.hpp"
 
 namespace starling::sites {
 
@@ -15,6 +15,7 @@ struct Span {
 using Spans = std::deque<Span>;
 
 Span whole_partition(PartitionId partition, const ring::Ring& ring);
+Spans all_partitions(const ring::Ring& ring);
 
 /// Reads the digests of both sites, in several spans at once.
 struct DigestWalk {
@@ -23,6 +24,7 @@ struct DigestWalk {
   Spans spans;
   /// Takes each pair, and returns whether to begin further reads.
   std::function<bool(PartitionId, DigestPair)> visit;
+  bool with_hidden{};  ///< as in wire::SiteDigests
 };
 
 /// Runs the walk. `then` gets what is left of its spans, the begun ones first.

@@ -1,4 +1,4 @@
-#include "sites/commands/digest_walk.hpp"
+#include "sites/compare/digest_walk.hpp"
 
 #include <memory>
 #include <utility>
@@ -18,7 +18,7 @@ class Walker : public std::enable_shared_from_this<Walker> {
       const Span span = std::move(walk_.spans.front());
       walk_.spans.pop_front();
       ++running_;
-      read_digest_pair(runner_, walk_.endpoint, walk_.site, span.partition, span.ranges,
+      read_digest_pair(runner_, walk_.endpoint, walk_.site, span.partition, span.ranges, walk_.with_hidden,
                        std::bind_front(&Walker::on_pair, shared_from_this(), span));
     }
     if (running_ > 0) return;
@@ -51,6 +51,13 @@ class Walker : public std::enable_shared_from_this<Walker> {
 
 Span whole_partition(PartitionId partition, const ring::Ring& ring) {
   return {partition, {{ring.first_token(partition), ring.last_token(partition)}}};
+}
+
+Spans all_partitions(const ring::Ring& ring) {
+  Spans spans;
+  for (std::uint32_t id = 0; id < ring.partitions(); ++id)
+    spans.push_back(whole_partition({static_cast<std::uint16_t>(id)}, ring));
+  return spans;
 }
 
 void walk_digests(Runner& runner, DigestWalk walk, Callback<Spans> then) {

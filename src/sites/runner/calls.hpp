@@ -1,8 +1,14 @@
 #pragma once
 
-#include "sites/pull/channel.hpp"
+#include "sites/runner/runner.hpp"
 
 namespace starling::sites {
+
+/// Returns whether a link cannot get past the error without an operator.
+inline bool is_refusal(const Error& error) {
+  return error.code == ErrorCode::wrong_cluster || error.code == ErrorCode::unsupported ||
+         error.code == ErrorCode::denied || error.code == ErrorCode::unauthenticated;
+}
 
 /// Returns the error of a call to another site for the client of a command, which must not take it for a fault of its
 /// own connection or login.

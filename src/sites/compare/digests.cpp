@@ -1,4 +1,4 @@
-#include "sites/commands/digests.hpp"
+#include "sites/compare/digests.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -7,7 +7,7 @@
 #include "causal/compressed.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
-#include "sites/commands/calls.hpp"
+#include "sites/runner/calls.hpp"
 
 namespace starling::sites {
 namespace {
@@ -25,7 +25,7 @@ Result<wire::RowDigest> digest_of_register(const port::BackupReply::Item& item, 
 }
 
 /// Returns a digest without a key for a row that no client can see. Each site removes expired values by itself.
-Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const ClusterTime& time) {
+Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const ClusterTime& time, bool with_hidden) {
   const ring::KeyKind kind = ring::classify(item.key);
   if (ring::is_register(kind) && !item.states.empty()) return digest_of_register(item, time);
   if (!ring::holds_plain_values(kind)) return wire::RowDigest{};
@@ -37,6 +37,12 @@ Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const Clu
     digest.key = item.key;
     digest.content += hash_words(causal::value_hash(value), deadline);
     digest.writes.push_back({value.dot.actor, value.dot.n, value.hlc});
+  }
+  for (const causal::Sibling& value : state->siblings) {
+    const wire::WriteDigest write{value.dot.actor, value.dot.n, value.hlc};
+    if (!with_hidden || !causal::is_value(value) || std::ranges::count(digest.writes, write) > 0) continue;
+    digest.key = item.key;
+    digest.writes.emplace_back(write).hidden = true;
   }
   return digest;
 }
@@ -63,6 +69,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
               .ranges = std::move(ranges),
               .compressed = true},
         sum_(request.sum),
+        with_hidden_(request.with_hidden),
         // The second of two sites gets more, so that it can reach as far as the first.
         rows_min_(sum_ == 0 ? digest_rows_min : 3 * digest_rows_min),
         ends_at_(runner.now() + (sum_ == 0 ? 500ms : 1500ms)),
@@ -78,7 +85,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
       return runner_.after(200ms, std::bind_front(&DigestScan::read_page, shared_from_this()));
     if (!page) return then_(std::unexpected(page.error()));
     for (const port::BackupReply::Item& item : page->items) {
-      auto digest = digest_of(item, runner_.view().time);
+      auto digest = digest_of(item, runner_.view().time, with_hidden_);
       if (!digest) return then_(std::unexpected(digest.error()));
       if (!digest->key.empty()) rows_.push_back(*std::move(digest));
     }
@@ -95,6 +102,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
   Runner& runner_;
   port::BackupScanRequest scan_;
   std::uint64_t sum_;
+  bool with_hidden_;
   std::size_t rows_min_;
   Instant ends_at_;
   Callback<wire::SiteDigestsReply> then_;
@@ -138,17 +146,19 @@ void read_digests(Runner& runner, const wire::SiteDigests& request, Callback<wir
 }
 
 void read_digest_pair(Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
-                      const format::ScanRanges& ranges, Callback<DigestPair> then) {
-  read_digests(runner, {partition, format::encode_ranges(ranges)}, [=, &runner](Result<wire::SiteDigestsReply> here) {
-    if (!here) return then(std::unexpected(here.error()));
-    const format::ScanRanges read = ranges_up_to(ranges, here->reached);
-    const wire::SiteDigests request{partition, format::encode_ranges(read), sum_of(here->rows)};
-    const auto own = std::make_shared<wire::SiteDigestsReply>(*std::move(here));
-    call_for_client(runner, endpoint, site, request, [own, read, then](Result<wire::SiteDigestsReply> there) {
-      if (!there) return then(std::unexpected(there.error()));
-      then(pair_of(std::move(*own), *std::move(there), read));
-    });
-  });
+                      const format::ScanRanges& ranges, bool with_hidden, Callback<DigestPair> then) {
+  read_digests(
+      runner, {partition, format::encode_ranges(ranges), 0, with_hidden},
+      [=, &runner](Result<wire::SiteDigestsReply> here) {
+        if (!here) return then(std::unexpected(here.error()));
+        const format::ScanRanges read = ranges_up_to(ranges, here->reached);
+        const wire::SiteDigests request{partition, format::encode_ranges(read), sum_of(here->rows), with_hidden};
+        const auto own = std::make_shared<wire::SiteDigestsReply>(*std::move(here));
+        call_for_client(runner, endpoint, site, request, [own, read, then](Result<wire::SiteDigestsReply> there) {
+          if (!there) return then(std::unexpected(there.error()));
+          then(pair_of(std::move(*own), *std::move(there), read));
+        });
+      });
 }
 
 }  // namespace starling::sites

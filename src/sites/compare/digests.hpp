@@ -19,7 +19,7 @@ struct DigestPair {
 
 /// Reads the first digests in the ranges at both sites. If they are equal, only their sum crosses the link.
 void read_digest_pair(Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
-                      const format::ScanRanges& ranges, Callback<DigestPair> then);
+                      const format::ScanRanges& ranges, bool with_hidden, Callback<DigestPair> then);
 
 /// Returns the token of a key in a DigestPair.
 Token token_of_row(const Bytes& key);

@@ -1,0 +1,78 @@
+#include "sites/commands/resume.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "sites/commands/losses.hpp"
+#include "sites/runner/calls.hpp"
+
+namespace starling::sites {
+
+namespace {
+
+constexpr Duration resume_timeout = 10s;
+constexpr Duration check_time_max = 20s;
+
+class Resumption : public std::enable_shared_from_this<Resumption> {
+ public:
+  Resumption(LocalSite& local, port::LinkResumeRequest request, Callback<port::PolicyReply> then)
+      : local_(local), runner_(local.runner()), request_(std::move(request)), then_(std::move(then)) {}
+
+  void start() {
+    using Scope = ring::SitesChange::Scope;
+    const ring::Sites& sites = runner_.ring().policy().sites;
+    const ring::Link* link = sites.find_link(request_.name);
+    const ring::Consumer* consumer = sites.find_consumer(request_.name);
+    if (link == nullptr || request_.force) return on_checked({});  // only a link can ask the other site
+    const Duration check_time = std::min((deadline_ - runner_.now()) / 2, check_time_max);
+    LinkStart start{.other = homes::source_of(*link),
+                    .pulls = link->paused && request_.scope != Scope::consumer,
+                    .serves = consumer != nullptr && consumer->paused && request_.scope != Scope::link,
+                    .scan_time = check_time / 2};
+    if (!start.pulls && !start.serves) return on_checked({});
+
+    const Callback<void> finish = std::bind_front(&Resumption::on_checked, shared_from_this());
+    runner_.after(check_time, [finish] { finish(fail(ErrorCode::unavailable, "it has not answered in time")); });
+    const auto on_hello = [&local = local_, start, finish](Result<wire::SiteHelloReply> hello) {
+      if (!hello) return finish(fail(ErrorCode::unavailable, hello.error().message));
+      LinkStart known = start;
+      known.its_seen = std::move(hello->seen);
+      check_losses(local, std::move(known), finish);
+    };
+    call_for_client(runner_, start.other.endpoint, start.other.id, wire::SiteHello{.inspect = true}, on_hello);
+  }
+
+ private:
+  void on_checked(const Result<>& checked) {
+    const auto then = std::exchange(then_, nullptr);
+    if (!then) return;
+    if (!checked && checked.error().code == ErrorCode::invalid)
+      return then(
+          fail(ErrorCode::invalid, fmt::format("cannot resume {}: {}", request_.name, checked.error().message)));
+    if (!checked)
+      runner_.out().notice(
+          port::NoticeKind::resumed_unchecked, port::Severity::warning, {},
+          fmt::format("resumes {} without a comparison of the sites: {}", request_.name, checked.error().message));
+    const ring::SitesChange change{
+        .kind = ring::SitesChange::Kind::resume, .name = request_.name, .scope = request_.scope};
+    runner_.request<port::PolicyReply>(
+        port::PolicyRequest{ring::policy_change(change), deadline_ - runner_.now(), request_.requester}, then);
+  }
+
+  LocalSite& local_;
+  Runner& runner_;
+  port::LinkResumeRequest request_;
+  Callback<port::PolicyReply> then_;  ///< null once the check has ended
+  Instant deadline_ = runner_.now() + request_.timeout.value_or(resume_timeout);
+};
+
+}  // namespace
+
+void resume_link(LocalSite& local, port::LinkResumeRequest request, Callback<port::PolicyReply> then) {
+  std::make_shared<Resumption>(local, std::move(request), std::move(then))->start();
+}
+
+}  // namespace starling::sites

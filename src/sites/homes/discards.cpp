@@ -1,0 +1,109 @@
+#include "sites/homes/discards.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "base/hash.hpp"
+#include "format/backup_formats.hpp"
+#include "format/discarded_writes.hpp"
+#include "format/large/content.hpp"
+#include "format/receipts.hpp"
+
+namespace starling::sites::homes {
+
+namespace {
+
+constexpr QuorumLevel majority{QuorumLevel::Kind::quorum};
+
+std::optional<std::uint64_t> last_write_in(BytesView receipts) {
+  const auto decoded = format::decode_receipts(receipts);
+  return decoded ? std::optional(decoded->last_write_ms()) : std::nullopt;
+}
+
+/// `own` is unset if the key is absent here. A write near the bounds may have crossed, and is kept all the same.
+bool is_discarded(const std::optional<format::SavedRegister>& own, const wire::AtomicOperation& copy,
+                  const Suspicion& suspicion) {
+  const ring::Failover& failover = suspicion.failover;
+  if (!own) {
+    // This site once had a value that is so old, so it has deleted it since.
+    const std::uint64_t had_ms =
+        std::max(failover.was_home ? failover.crossed_ms : 0, suspicion.follows_loss ? suspicion.copied_ms : 0);
+    return !copy.removes() && last_write_in(copy.receipts).value_or(UINT64_MAX) < had_ms;
+  }
+  if (own->version == copy.version_min && own->value == copy.value) return false;
+  if (suspicion.follows_loss && copy.version_min < own->version) return true;
+  const std::uint64_t written_ms = last_write_in(own->receipts).value_or(failover.noticed_ms);
+  return written_ms > failover.crossed_ms && written_ms <= failover.noticed_ms;
+}
+
+/// Returns "BUCKET/KEY@VERSION". An item has its collection before its sort key, and a delete has no version.
+ring::Key record_key(const ring::Key& key, const std::optional<format::SavedRegister>& own) {
+  constexpr std::size_t name_bytes_max = ring::key_bytes_max - 100;
+  Bytes name = fmt::format("{}/{}{}{}", key.bucket(), key.collection(), ring::is_item(key.kind) ? "/" : "", key.key());
+  if (name.size() > name_bytes_max) name = name.substr(0, name_bytes_max) + "..." + to_hex(hash64(key.bytes));
+  name += own ? fmt::format("@{}", own->version) : "@deleted";
+  if (own && own->type != ValueType::string) name += fmt::format(".{}", name_of(own->type));
+  return ring::Key::make_item(format::discarded_bucket, format::discarded_collection, name).value();
+}
+
+void keep(Runner& runner, const ring::Key& key, const std::optional<format::SavedRegister>& own,
+          const Callback<bool>& then) {
+  constexpr std::chrono::milliseconds ttl = std::chrono::days(format::discarded_ttl_days);
+  port::PutRequest put{.key = record_key(key, own),
+                       .value = format::large::wrap({Bytes(own ? own->value : BytesView())}),
+                       .w = majority,
+                       .ttl_ms = ttl.count(),
+                       .replace = true};
+  runner.request<port::PutReply>(std::move(put), [then](const Result<port::PutReply>& written) {
+    if (!written) return then(std::unexpected(written.error()));
+    then(true);
+  });
+}
+
+void find_after(Runner& runner, Bytes cursor, const Callback<bool>& then) {
+  port::QueryRequest query{.range = {ring::collection_prefix(format::discarded_bucket, format::discarded_collection)},
+                           .cursor = std::move(cursor),
+                           .limit = 1,
+                           .shows = port::QueryRequest::Shows::names,
+                           .contexts = false};
+  runner.request<port::ScanReply>(std::move(query), [&runner, then](Result<port::ScanReply> page) {
+    if (!page) return then(std::unexpected(page.error()));
+    if (!page->items.empty() || page->cursor.empty()) return then(!page->items.empty());
+    find_after(runner, std::move(page->cursor), then);
+  });
+}
+
+}  // namespace
+
+void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest> copy, Suspicion suspicion,
+                       Callback<bool> then) {
+  const Token token = copy->key.token;
+  const port::BackupScanRequest scan{
+      .partition = runner.ring().partition_of(token), .r = majority, .ranges = {{token, token}}};
+  runner.request<port::BackupReply>(scan, [&runner, copy = std::move(copy), suspicion,
+                                           then = std::move(then)](const Result<port::BackupReply>& page) {
+    if (!page) return then(std::unexpected(page.error()));
+    const auto item = std::ranges::find(page->items, copy->key.bytes, &port::BackupReply::Item::key);
+    const bool is_stored = item != page->items.end() && item->live > 0 && !item->states.empty();
+    const auto own = is_stored ? format::decode_saved_register(item->states.front()) : std::nullopt;
+    const bool has_expired = runner.view().time.has_passed(own ? own->expires : copy->operation.expires);
+    if (has_expired || !is_discarded(own, copy->operation, suspicion)) return then(false);
+    keep(runner, copy->key, own, then);
+  });
+}
+
+void log_discarded(Runner& runner, std::uint64_t writes) {
+  runner.out().notice(
+      port::NoticeKind::writes_discarded, port::Severity::warning, {},
+      fmt::format("discards the last writes of {} atomic key{}, which their home does not have. They are "
+                  "kept in the bucket '{}': see 'kvcli status'",
+                  writes, writes == 1 ? "" : "s", format::discarded_bucket));
+}
+
+void find_discarded(Runner& runner, Callback<bool> then) { find_after(runner, {}, then); }
+
+}  // namespace starling::sites::homes

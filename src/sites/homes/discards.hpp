@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "sites/runner/runner.hpp"
+
+/// A copy replaces whatever the key holds. After a failover, or if the home has lost writes, that may be an
+/// acknowledged write of which no other trace exists. It is then kept for the operator (format/discarded_writes.hpp).
+namespace starling::sites::homes {
+
+/// Why a first pass may discard writes.
+struct Suspicion {
+  ring::Failover failover{};
+  bool follows_loss{};        ///< as in CopyPosition
+  std::uint64_t copied_ms{};  ///< this site had all earlier writes of that home
+
+  bool exists() const { return failover.noticed_ms != 0 || follows_loss; }
+};
+
+/// Reads the key of a copy, and keeps its state if the copy would discard a write. `then` learns whether it has.
+void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest> copy, Suspicion suspicion,
+                       Callback<bool> then);
+
+void log_discarded(Runner& runner, std::uint64_t writes);
+
+/// Finds out whether any kept write is left.
+void find_discarded(Runner& runner, Callback<bool> then);
+
+}  // namespace starling::sites::homes

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <cstddef>
+
+#include "base/error.hpp"
+#include "wire/site_codec.hpp"
+
+/// The other end of a link is run by other people, and may not even be a node. Nothing that it sends is taken
+/// unbounded.
+namespace starling::sites {
+
+/// Returns the size that no right answer to the request exceeds.
+std::size_t answer_bytes_max(const wire::SiteMessage& request);
+
+/// Cuts and escapes the texts of an answer, which go into logs, terminals and the reports between members.
+void tame_texts(Result<wire::SiteMessage>& answer);
+
+}  // namespace starling::sites
