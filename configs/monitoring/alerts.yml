@@ -226,3 +226,35 @@ groups:
           summary: "The link {{ $labels.link }} ({{ $labels.direction }}) is suspended"
           description: "Restore the connection, or run 'kvcli link resume' after a pause. Remove it if it is obsolete."
           runbook: "docs/operate/monitoring.md#starlinglinksuspended"
+
+      - alert: StarlingLinkNotRunning
+        expr: max by (job, site, link, direction) (starling_link_state{state!="running", direction!="feed"}) > 0
+        for: 10m
+        annotations:
+          summary: "The link {{ $labels.link }} ({{ $labels.direction }}) has not been in step for ten minutes"
+          description: "'kvcli link list' at the receiving site gives its state and the cause."
+          runbook: "docs/operate/monitoring.md#starlinglinknotrunning"
+
+      - alert: StarlingSiteClocksDiffer
+        expr: max by (job, site, link) (abs(starling_link_clock_skew_seconds)) > 1
+        for: 10m
+        annotations:
+          summary: "The clocks here differ from those of site {{ $labels.link }}"
+          description: "Values expire at different times, and a home may not move. Synchronise the clocks."
+          runbook: "docs/operate/monitoring.md#starlingsiteclocksdiffer"
+
+      - alert: StarlingHomeMoving
+        expr: max by (job, site) (starling_homes_moving) > 0
+        for: 2m
+        annotations:
+          summary: "Some atomic keys take no writes, because a move of their home has not ended"
+          description: "Restore the link, or take over with 'kvcli link promote --force'."
+          runbook: "docs/operate/monitoring.md#starlinghomemoving"
+
+      - alert: StarlingWritesDiscarded
+        expr: max by (job, site) (starling_discarded_writes) > 0
+        for: 1m
+        annotations:
+          summary: "A failover or a rollback has discarded atomic writes"
+          description: "They are kept for 30 days. 'kvcli status' says how to export them."
+          runbook: "docs/operate/monitoring.md#starlingwritesdiscarded"

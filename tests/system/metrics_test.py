@@ -94,6 +94,22 @@ class MetricsTest(harness.SystemTest):
             "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
         self.promtool("test", "rules", self.root / "sites.yml")
 
+    def test_a_link_that_is_down_is_reported_although_restarts_reset_its_lag(self):
+        link = '{link="west", direction="from"'
+        values = {f"starling_link_lag_seconds{link}}}": "0+60x3 " * 4,
+                  f'starling_link_state{link}, state="down"}}': "1 1 1 stale " * 4,
+                  f'starling_link_state{link}, state="catching_up"}}': "_ _ _ 1 " + "stale _ _ 1 " * 3,
+                  f"starling_link_clock_skew_seconds{link}}}": "-120x15",
+                  "starling_homes_moving": "1x15", "starling_discarded_writes": "1x15"}
+        firing = {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "14m",
+                  "exp_samples": [{"labels": f'{{alertname="Starling{alert}"}}', "value": 1}
+                                  for alert in ("LinkNotRunning", "SiteClocksDiffer", "HomeMoving", "WritesDiscarded")]}
+        series = [{"series": name, "values": samples.strip()} for name, samples in values.items()]
+        (self.root / "link.yml").write_text(json.dumps({
+            "rule_files": [str(MONITORING / "alerts.yml")],
+            "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}))
+        self.promtool("test", "rules", self.root / "link.yml")
+
     def test_prometheus_reads_the_metrics_and_the_alerts_and_the_board_find_theirs(self):
         nodes = self.cluster_with_http()
         self.promtool("check", "rules", MONITORING / "alerts.yml")
