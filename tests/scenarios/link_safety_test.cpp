@@ -78,6 +78,26 @@ TEST_CASE_FIXTURE(SafetyScene, "nor is a restored copy that has deleted keys") {
   CHECK(add({1, 0}).contains("the link would delete 5 "));
 }
 
+TEST_CASE_FIXTURE(SafetyScene, "a resume stops for the keys that a sink has written before its first link") {
+  fill(1, 20, 10);
+  REQUIRE(add({0, 1}) + add({1, 0}) == "");
+  wait_all();
+  change(1, Change::pause, 0);
+  run_for(5s);
+  erase(0, 20);
+  check_known_fault("link resume deletes unasked what a sink wrote before its first link",
+                    resume(1).contains("would delete 20"));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a new link stops for values that would lose to later overwrites") {
+  for (const SiteIndex at : {1, 0}) {
+    REQUIRE(ask(at, port::PutRequest{.key = named(0), .value = Wan::name_of(at), .replace = true}));
+    run_for(1s);
+  }
+  check_known_fault("link add replaces unasked the values that lose to later overwrites",
+                    add({0, 1}).contains("replace 1"));
+}
+
 TEST_CASE_FIXTURE(SafetyScene, "a restored copy becomes a standby, although its origin has deleted keys since") {
   fill(0, 100, 10);
   for (std::size_t key = 0; key < 100; ++key) restore({0, 1}, named(key), named(key));

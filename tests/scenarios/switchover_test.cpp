@@ -1,6 +1,7 @@
 // What applications and operators can rely on when a home moves, in good order or not.
 #include <doctest/doctest.h>
 
+#include "../support/known_fault.hpp"
 #include "format/discarded_writes.hpp"
 #include "homes_scene.hpp"
 
@@ -152,6 +153,19 @@ TEST_CASE_FIXTURE(Switchover, "the writes that a failover discards are kept and 
   }
   run_for(10s);
   CHECK(complaints(0) + complaints(1) == "");
+}
+
+TEST_CASE_FIXTURE(Switchover, "so is a delete, although the failover is repeated") {
+  write(0, key("deleted"), "before");
+  link_all();
+  run_for(10s);
+  isolate(0);
+  erase(0, key("deleted"));
+  for (int time = 0; time < 2; ++time) succeeded(promote(1, {.all = true, .force = true}));
+  mend_all();
+  run_for(20s);
+  wait_all();
+  check_known_fault("a repeated failover discards a delete without a record", discarded(0) == "b/deleted= ");
 }
 
 TEST_CASE_FIXTURE(Switchover, "so are those that the copies lose to a home that was rolled back") {

@@ -89,8 +89,7 @@ std::string describe(const Loss& loss, std::string_view place, std::string_view 
   const ring::Key key = ring::Key::from_bytes(loss.example).value();
   return fmt::format(
       "of {}{} keys {}, the link would delete {} and replace {}, because they were deleted or overwritten {}. One is "
-      "'{}' in {}. If you want that, repeat the command with --force. Otherwise link an empty cluster, or first export "
-      "the keys that you need",
+      "'{}' in {}. If you want that, repeat the command with --force. Otherwise first export the keys that you need",
       is_sample ? "a sample of " : "", loss.keys, place, loss.deleted, loss.replaced, other, printable(key.key()),
       key.bucket().empty() ? "the default bucket" : fmt::format("bucket '{}'", printable(key.bucket())));
 }

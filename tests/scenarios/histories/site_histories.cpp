@@ -346,7 +346,7 @@ std::vector<Violation> atomic_delete_during_suspension() {
 
 std::vector<Violation> promotion_under_writes() {
   LinkedPair scene;
-  scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("key0") ? 2s : 0s; };
+  scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("key0") ? 1s : 0s; };
   bool has_moved = false;
   scene.homes.promote(1, false, [&](const Result<>& result) {
     scene.demand(result);
