@@ -176,6 +176,22 @@ TEST_CASE_FIXTURE(SafetyScene, "an extended session outlives any outage of the l
   CHECK((held(0, 1) == 1 && held(1, 1) == 1));
 }
 
+TEST_CASE_FIXTURE(SafetyScene, "also if the other site's clocks were ahead at their last contact") {
+  link_all();
+  begin_session(0);
+  wait_all();
+  for (const auto by : {1h, -1h}) {
+    for (HostIndex host = 0; host < 3; ++host) world(1).host(host).clock().jump(by);
+    run_for(5s);
+    isolate(1);
+  }
+  extend_session(1);
+  run_for(2min);
+  mend_all();
+  wait_all();
+  CHECK((held(0, 1) == 1 && held(1, 1) == 1));
+}
+
 TEST_CASE("values that a silent site cannot have got leave the disks without it") {
   for (const std::size_t sites : {2, 3}) {
     CAPTURE(sites);

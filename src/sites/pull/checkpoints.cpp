@@ -133,7 +133,9 @@ void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteChe
 void Checkpoints::deliver(Partition& partition, const Checkpoint& checkpoint) {
   if (partition.is_resyncing()) return;  // `link wait` also waits for a repair
   partition.delivered = checkpoint;
-  unpublished_[partition.id] = checkpoint.time_ms;
+  // The source's clocks may be ahead, and be set back later.
+  const port::View& view = runner_.view();
+  unpublished_[partition.id] = std::min(checkpoint.time_ms, view.time.ago((view.now - checkpoint.sent) / 1ms));
   partition.clear_failures();
 }
 
