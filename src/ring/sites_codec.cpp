@@ -76,9 +76,9 @@ Result<Sites> decode_sites(BytesView bytes) {
     consumer.closed = read_entry_head(in, consumer, closed_flag) != 0;
     consumer.user = in.sized_bytes();
   }
-  auto homes = decode_homes(in.sized_bytes());
+  const auto homes = decode_homes(in.sized_bytes());
   if (!in.rest().empty()) sites.failover = {in.varint(), in.varint(), in.byte() != 0};
-  if (homes) sites.homes = *std::move(homes);
+  if (homes) sites.homes = *homes;
   if (!homes || !in.finished() || encode(sites) != bytes) return fail(ErrorCode::malformed, "malformed sites");
   return sites;
 }

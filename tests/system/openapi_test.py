@@ -342,6 +342,9 @@ class OpenApi(secured.SecuredTest):
             while cursor := self.json(east, 200, "POST", f"/v1/link/{verb}", link | {"cursor": cursor})["cursor"]:
                 pass
         self.tries(east, 200, "POST", "/v1/link/promote", {"buckets": ["locks"]})
+        for verb in ("GET", "HEAD"):
+            self.tries(east, 200, verb, "/homez?bucket=locks")
+            self.tries(east, 503, verb, "/homez")
         self.tries(east, 200, "POST", "/v1/feed/add", {"name": "search"})
         self.reports(east)
         self.tries(east, 200, "POST", "/v1/feed/remove", {"name": "search"})
