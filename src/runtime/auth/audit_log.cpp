@@ -94,6 +94,7 @@ void AuditLog::write(const gateway::AuditEvent& event, std::uint64_t suppressed)
        {std::pair{"user", event.user}, std::pair{"remote", event.remote}, std::pair{"method", event.method},
         std::pair{"subject", event.subject}, std::pair{"prefix", event.prefix}})
     if (!value.empty()) entry[name] = printable(value);
+  if (event.kind == gateway::AuditEvent::Kind::policy_changed) entry["remote"] = "";  // programs expect the field
   if (event.error) entry["error"] = name_of(*event.error);
   const std::string json = escape_layout(entry.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
   const std::string line = (torn_ ? "\n" : "") + json + "\n";
