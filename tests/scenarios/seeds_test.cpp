@@ -109,6 +109,7 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
   Coverage::Count& crossing = coverage.rules["crossing"];
   check_known_fault("rollbacks of sites excuse over 0.05 % of the reads that the rule 'crossing' should judge",
                     excused_percent(crossing) <= site_bounds[0].excused_percent_max);
+  CHECK_MESSAGE(excused_percent(crossing) <= 0.1, "the known fault has grown");
   crossing.excused.erase(Exemption::site_rollback);
   for (const Bound& bound : site_bounds) check_bound(coverage, bound);
 }

@@ -18,7 +18,7 @@ struct LinkStart {
 };
 
 /// Counts the plain values that the link would delete or replace: those that one site has, and that the other has seen
-/// and no longer holds. Fails with `invalid` and these numbers if the operator has to confirm that. Other errors mean
+/// but does not hold. Fails with `invalid` and these numbers if the operator has to confirm that. Other errors mean
 /// that the sites could not be compared.
 void check_losses(LocalSite& local, LinkStart start, Callback<void> then);
 
