@@ -31,7 +31,7 @@ inline constexpr std::size_t name_bytes_max = 128;
 inline constexpr std::size_t zone_bytes_max = 128;
 inline constexpr std::size_t release_bytes_max = 32;
 inline constexpr std::size_t http_bytes_max = 260;
-/// Whom we remember, the dead and the departed included. Beyond it strangers are not taken in.
+/// The size of the table of members. Beyond it, only members of the ring are added.
 inline constexpr std::size_t members_max = 4096;
 
 }  // namespace starling::membership

@@ -12,6 +12,10 @@ void Dissemination::enqueue(NodeId node) {
   order_.insert({fresh, node});
 }
 
+void Dissemination::drop(NodeId node) {
+  if (const auto dropped = entries_.extract(node)) order_.erase({dropped.mapped(), node});
+}
+
 void Dissemination::count_send(NodeId node, std::uint32_t sends_max) {
   const auto at = entries_.find(node);
   order_.erase({at->second, node});

@@ -21,6 +21,7 @@ class Dissemination {
  public:
   /// There is news of `node`, to be passed on from the beginning.
   void enqueue(NodeId node);
+  void drop(NodeId node);
 
   bool empty() const { return order_.empty(); }
   std::size_t size() const { return order_.size(); }

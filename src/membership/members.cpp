@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "membership/config.hpp"
+#include "base/ensure.hpp"
 #include "membership/precedence.hpp"
 
 namespace starling::membership {
@@ -34,7 +34,6 @@ bool Members::Change::is_durable() const {
 Members::Change Members::merge(const MemberUpdate& said) {
   const auto at = all_.find(said.node);
   if (at == all_.end()) {
-    if (all_.size() >= members_max) return {};
     all_.emplace(said.node, canonical(said));
     index(said.node, std::nullopt, said.state);
     return {.before = {},
@@ -56,6 +55,12 @@ Members::Change Members::merge(const MemberUpdate& said) {
           .rebooted = held.generation != before.generation,
           .moved = held.peer && held.peer != before.peer,
           .described = !same_description(held, before)};
+}
+
+void Members::erase(NodeId node) {
+  ensure(!is_live(node), "a live member is not forgotten");
+  all_.erase(node);
+  keep_if(false, dead_, node);
 }
 
 void Members::index(NodeId node, std::optional<MemberState> before, MemberState after) {

@@ -11,7 +11,7 @@
 namespace starling::membership {
 
 /// The latest that is known of every other member, the dead and the departed included. Sorted by
-/// id, so that equal knowledge is iterated equally. Changes only through merge (precedence.hpp).
+/// id, so that equal knowledge is iterated equally. Entries change only through merge (precedence.hpp).
 class Members {
  public:
   /// What a statement did to the view.
@@ -30,6 +30,8 @@ class Members {
     bool is_durable() const;
   };
   Change merge(const wire::MemberUpdate& said);
+  /// Only for a member that is not live.
+  void erase(NodeId node);
 
   const wire::MemberUpdate* find(NodeId node) const;
   bool is_live(NodeId node) const;

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/planted.hpp"
 #include "membership/precedence.hpp"
 #include "membership/rumours.hpp"
+#include "ring/lineage.hpp"
 #include "wire/codec.hpp"
 
 namespace starling::membership {
@@ -24,7 +26,7 @@ Membership::Membership(Profile profile, wire::MemberUpdate self, Random random)
       courier_(profile_, view_),
       prober_(profile_, view_, courier_, random_.fork()),
       relays_(view_, courier_, random_.fork()),
-      outreach_(profile_.probe_period, random_.fork()),
+      outreach_(profile_.probe_period, former_, random_.fork()),
       push_pulls_(profile_, random_.fork()) {}
 
 void Membership::start(ClusterId cluster, std::vector<wire::MemberUpdate> known, Instant now, port::Outbox& out) {
@@ -32,22 +34,31 @@ void Membership::start(ClusterId cluster, std::vector<wire::MemberUpdate> known,
   const auto connected = std::exchange(connected_early_, {});
   port::Outbox withheld;
   for (const auto& member : known) {
+    // One without a generation is a founder, whose address the record of the cluster keeps for ever.
+    const bool is_former = !former_.is_in_ring(member.node) && (!is_live(member.state) || !member.generation);
+    if (is_former && member.node != self().node) continue;
     const auto early = connected.find(member.node);
     const bool has_moved = early != connected.end() && early->second != member.peer;
     if (has_moved) connected_early_.insert(*early);
     view_.remember(member, has_moved ? withheld : out);
   }
   view_.announce_ourselves();
+  // What they sent before this start was not answered.
+  for (const auto& [node, address] : connected)
+    if (!view_.members().is_live(node)) tell(address, node, out);
   prober_.start(now);
   push_pulls_.start(now);
   begin_to_reach_out(now, out);
   rearm(now, out);
 }
 
-void Membership::on_ring(Epoch epoch, std::set<NodeId> members, wire::Version required) {
+void Membership::on_ring(Epoch epoch, std::set<NodeId> members, port::Outbox& out, wire::Version required) {
+  for (const NodeId node : members)
+    if (const auto* member = view_.members().find(node); member && former_.is_former(node, view_.members()))
+      out.add(port::Introduce{node, member->peer});
+  former_.on_ring(std::move(members), ring::lineage_of(epoch) > ring::lineage_of(courier_.epoch()), view_.members());
   required_ = required;
   courier_.set_epoch(epoch);
-  outreach_.expect(std::move(members));
 }
 
 void Membership::introduce_ourselves(port::Outbox& out, bool founding) const {
@@ -97,7 +108,7 @@ bool Membership::reachable(NodeId node) const {
 
 wire::Version Membership::spoken_by_all() const {
   wire::Version version = self().speaks;
-  for (const NodeId node : outreach_.expected()) version = std::min(version, speaks(node));
+  for (const NodeId node : former_.ring()) version = std::min(version, speaks(node));
   return version;
 }
 
@@ -138,7 +149,7 @@ void Membership::on_datagram(Address from, BytesView bytes, Instant now, port::O
   const Sender sender = sender_of(from, *datagram, bytes.size());
   hear_epoch(sender.node, datagram->epoch);
   for (const auto& update : datagram->updates) {
-    const bool appeared = hear(discount_rumour(update, view_.members()), now, out);
+    const bool appeared = hear(discount_rumour(update, view_.members()), datagram->epoch, now, out);
     // One that is new, or back, speaks for itself: let each learn at once what the other knows.
     if (appeared && update.node == sender.node) out.send(sender.node, our_state());
     if (is_verdict_on_suspect(update, view_.members())) view_.confirm(update.node);
@@ -181,10 +192,13 @@ void Membership::on_body(const Sender& sender, const wire::Datagram::Body& body,
   }
 }
 
-void Membership::on_connected(NodeId node, const Address& address) {
+void Membership::on_connected(NodeId node, const Address& address, port::Outbox& out) {
   broken_.erase(node);
   breaks_.on_connected(node);
   if (!is_started()) connected_early_[node] = address;
+  const auto* member = view_.members().find(node);
+  const bool is_missed = member != nullptr && !is_live(member->state) && !planted(Bug::dead_forgotten);
+  if (is_missed && !view_.self().has_left()) tell(address, node, out);
 }
 
 void Membership::on_disconnected(NodeId node, Instant now, port::Outbox& out) {
@@ -192,6 +206,10 @@ void Membership::on_disconnected(NodeId node, Instant now, port::Outbox& out) {
     out.add(port::Introduce{node, known->peer});
   broken_.insert(node);
   breaks_.on_disconnected(node, now);
+  if (!is_started() || !former_.is_former(node, view_.members())) return;
+  out.add(port::ForgetPeer{node});
+  broken_.erase(node);
+  breaks_.forget(node);
 }
 
 void Membership::on_message(NodeId from, const wire::StreamPing& ping, Instant, port::Outbox& out) {
@@ -209,7 +227,7 @@ void Membership::on_message(NodeId from, const wire::PushPull& state, Instant no
   broken_.erase(from);
   if (!is_started()) return;
   hear_epoch(from, state.epoch);
-  for (const auto& update : state.members) hear(discount_rumour(update, view_.members()), now, out);
+  for (const auto& update : state.members) hear(discount_rumour(update, view_.members()), state.epoch, now, out);
   const bool is_introduction = state.members.size() == 1;
   if (state.reply_wanted)
     out.send(from, our_state(/*reply_wanted=*/false));
@@ -218,7 +236,28 @@ void Membership::on_message(NodeId from, const wire::PushPull& state, Instant no
   rearm(now, out);
 }
 
-bool Membership::hear(const wire::MemberUpdate& said, Instant now, port::Outbox& out) {
+bool Membership::admit(const wire::MemberUpdate& said, Epoch epoch) {
+  if (former_.ring().contains(said.node)) return true;
+  // Older releases never forget a node. But a sender with a newer ring may know a member that we do not.
+  if (!is_live(said.state) && !former_.is_in_ring(said.node) && epoch <= courier_.epoch()) return false;
+  const auto& all = view_.members().all();
+  if (all.size() < members_max) return true;
+  if (!is_live(said.state)) return false;
+  const auto former =
+      std::ranges::find_if(all, [&](const auto& one) { return former_.is_former(one.first, view_.members()); });
+  if (former == all.end()) return false;
+  forget(former->first);
+  return true;
+}
+
+void Membership::forget(NodeId node) {
+  view_.forget(node);
+  broken_.erase(node);
+  breaks_.forget(node);
+}
+
+bool Membership::hear(const wire::MemberUpdate& said, Epoch epoch, Instant now, port::Outbox& out) {
+  if (view_.find(said.node) == nullptr && !(is_well_formed(said) && admit(said, epoch))) return false;
   const auto change = view_.hear(said, now, out);
   if (change.before == wire::MemberState::dead && change.is_live()) push_pulls_.hurry(now);
   const bool appeared = change.changed && change.is_live() && !change.was_live();
@@ -228,6 +267,8 @@ bool Membership::hear(const wire::MemberUpdate& said, Instant now, port::Outbox&
     breaks_.forget(said.node);
   }
   if (appeared) prober_.add(said.node);
+  if (appeared && !change.moved && !former_.is_in_ring(said.node))  // its address may have been forgotten
+    out.add(port::Introduce{said.node, view_.find(said.node)->peer});
   return appeared;
 }
 
@@ -305,6 +346,8 @@ void Membership::reach_out(Instant now, port::Outbox& out) {
     if (view_.members().is_live(node)) out.send(node, wire::StreamPing{random_.next()});
   if (const auto contact = outreach_.take_turn(view_.members(), self().peer, now))
     tell(contact->address, contact->node, out);
+  for (const auto& member : former_.take_due(view_.members(), now)) tell(member.peer, member.node, out);
+  for (const NodeId node : former_.take_expired(view_.members(), now)) forget(node);
 }
 
 void Membership::tell(Address to, NodeId node, port::Outbox& out) {

@@ -10,6 +10,7 @@
 #include "membership/config.hpp"
 #include "membership/courier.hpp"
 #include "membership/flap_detector.hpp"
+#include "membership/former_members.hpp"
 #include "membership/outreach.hpp"
 #include "membership/probe.hpp"
 #include "membership/push_pull.hpp"
@@ -56,9 +57,10 @@ class Membership final : public port::Peers {
   void on_message(NodeId from, const wire::StreamAck& ack, Instant now, port::Outbox& out);
   void on_message(NodeId from, const wire::PushPull& state, Instant now, port::Outbox& out);
   void on_timer(std::uint64_t number, Instant now, port::Outbox& out);
-  /// A broken connection makes its member unreachable until it is back; we keep knocking.
+  /// A broken connection makes its member unreachable until it is back; we keep knocking, except at former members.
   /// `address`: where the node says that it listens.
-  void on_connected(NodeId node, const Address& address = {});
+  /// A node that is taken for dead or stopped is told so at once, so that it can refute that.
+  void on_connected(NodeId node, const Address& address, port::Outbox& out);
   void on_disconnected(NodeId node, Instant now, port::Outbox& out);
   /// The configured seeds, as they resolve now: those nobody lives at are tried at once, and for ever.
   void on_seeds(std::vector<Address> seeds, Instant now, port::Outbox& out);
@@ -69,7 +71,11 @@ class Membership final : public port::Peers {
   /// Our ring, before start() and whenever it changes. Gossip carries its epoch, so a node that is behind learns so.
   /// Its members are missed until they are back, those too that said goodbye: who was stopped will start again.
   /// They all speak the `required` version of the peer protocol, even if gossip has not said so yet.
-  void on_ring(Epoch epoch, std::set<NodeId> members, wire::Version required = wire::oldest_version);
+  void on_ring(Epoch epoch, std::set<NodeId> members, port::Outbox& out, wire::Version required = wire::oldest_version);
+  const std::set<NodeId>& ring_members() const { return former_.ring(); }
+  /// See FormerMembers. Save them with each ring that begins a lineage, and set them again before start().
+  const std::vector<wire::MemberUpdate>& forced_out() const { return former_.forced_out(); }
+  void set_forced_out(std::vector<wire::MemberUpdate> members) { former_.set_forced_out(std::move(members)); }
   struct EpochHeard {
     Epoch epoch;
     NodeId from;
@@ -109,8 +115,11 @@ class Membership final : public port::Peers {
   };
   Sender sender_of(Address from, const wire::Datagram& datagram, std::size_t bytes) const;
   void on_body(const Sender& sender, const wire::Datagram::Body& body, Instant now, port::Outbox& out);
-  /// True if the member has come to life for us.
-  bool hear(const wire::MemberUpdate& said, Instant now, port::Outbox& out);
+  /// True if the member has come to life for us. `epoch` is the sender's.
+  bool hear(const wire::MemberUpdate& said, Epoch epoch, Instant now, port::Outbox& out);
+  /// Returns whether an unknown node is worth an entry, and makes space for it.
+  bool admit(const wire::MemberUpdate& said, Epoch epoch);
+  void forget(NodeId node);
   /// A node that speaks as a member and is not known at its address is told what we know, and asked for the same.
   /// This node may have lost its memory of it in a restart so short that the other did not notice, and sees no reason
   /// to introduce itself again. Or it is a copy of a directory, of which no other node would ever tell the original:
@@ -138,6 +147,7 @@ class Membership final : public port::Peers {
   Courier courier_;
   Prober prober_;
   Relays relays_;
+  FormerMembers former_;
   Outreach outreach_;
   PushPullRounds push_pulls_;
   Strangers strangers_;

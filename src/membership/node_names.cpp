@@ -25,6 +25,14 @@ std::vector<Named> everybody(const std::vector<wire::MemberUpdate>& members,
   return all;
 }
 
+std::vector<Named> everybody(const Membership& membership, const std::vector<wire::JoinAsk>& joiners) {
+  std::vector<Named> all = everybody(membership.members(), joiners);
+  for (const NodeId node : membership.ring_members())
+    if (!membership.known(node) && std::ranges::count(joiners, node, &wire::JoinAsk::node) == 0)
+      all.push_back({node, to_string(node), {}});
+  return all;
+}
+
 std::string short_name_of(const membership::Membership& membership, NodeId node) {
   const auto* known = membership.find(node);
   return known && !known->name.empty() ? known->name : to_string(node);

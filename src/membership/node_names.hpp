@@ -19,6 +19,8 @@ struct Named {
 };
 
 std::vector<Named> everybody(const std::vector<wire::MemberUpdate>& members, const std::vector<wire::JoinAsk>& joiners);
+/// Also includes the members of the ring of which nothing was heard. They have only their ids.
+std::vector<Named> everybody(const Membership& membership, const std::vector<wire::JoinAsk>& joiners);
 
 /// Returns "n2", or the id if the name is unknown.
 std::string short_name_of(const membership::Membership& membership, NodeId node);

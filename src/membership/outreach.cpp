@@ -42,8 +42,10 @@ std::vector<Outreach::Contact> Outreach::missed(const Members& members, Address 
     if (const Address address = members.find(node)->peer; address && !planted(Bug::dead_forgotten))
       pool.push_back({address, node});
   };
-  for (const NodeId node : members.dead()) miss(node);
-  for (const NodeId node : expected_)
+  for (const NodeId node : members.dead())
+    if (former_.is_in_ring(node)) miss(node);
+  // Two that know each other as stopped would otherwise never meet.
+  for (const NodeId node : former_.ring())
     if (const auto* member = members.find(node); member && member->state == wire::MemberState::left) miss(node);
   for (const Address seed : seeds_) {
     const bool is_there = seed == ourselves || std::any_of(members.live().begin(), members.live().end(),

@@ -1,28 +1,26 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "base/address.hpp"
+#include "membership/former_members.hpp"
 #include "membership/members.hpp"
 #include "membership/schedule.hpp"
 
 namespace starling::membership {
 
-/// Gossip to the dead, to stopped members of the ring and to absent seeds, for ever: a partition of any
+/// Gossip to dead and stopped members of the ring and to absent seeds, for ever: a partition of any
 /// length ends in one cluster again, and a node that everybody lost finds one that listens. Each is
 /// tried by about two live members in a probe period, however large the cluster: so a node that is really
 /// gone costs little, and one that is back is found within a few periods (after m of them it is still
 /// missed with probability e^−2m).
 class Outreach {
  public:
-  Outreach(Duration period, Random random) : period_(period), random_(random) {}
+  Outreach(Duration period, const FormerMembers& former, Random random)
+      : period_(period), former_(former), random_(random) {}
 
   void set_seeds(std::vector<Address> seeds) { seeds_ = std::move(seeds); }
-  /// Who said goodbye is missed only if it is one of these. Two that know each other as stopped would never meet.
-  void expect(std::set<NodeId> members) { expected_ = std::move(members); }
-  const std::set<NodeId>& expected() const { return expected_; }
 
   struct Contact {
     Address address;
@@ -41,9 +39,9 @@ class Outreach {
   std::vector<Contact> missed(const Members& members, Address ourselves) const;
 
   Duration period_;
+  const FormerMembers& former_;
   Random random_;
   std::vector<Address> seeds_;
-  std::set<NodeId> expected_;
   Instant next_{never};
 };
 

@@ -15,6 +15,7 @@ void Prober::start(Instant now) {
 
 std::optional<Prober::Failure> Prober::advance(Instant now, port::Outbox& out) {
   if (now < deadline_) return std::nullopt;
+  if (view_.find(target_) == nullptr) stage_ = Stage::idle;  // it has been forgotten
   if (stage_ == Stage::direct) {
     ask_others(now, out);
     return std::nullopt;

@@ -52,6 +52,12 @@ Members::Change View::hear(const MemberUpdate& said, Instant now, port::Outbox& 
   return change;
 }
 
+void View::forget(NodeId node) {
+  members_.erase(node);
+  news_.drop(node);
+  ++book_version_;
+}
+
 void View::accuse(NodeId node, Instant now, port::Outbox& out) {
   const MemberUpdate* member = members_.find(node);
   if (!member || !is_live(member->state)) return;

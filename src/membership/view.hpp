@@ -24,6 +24,8 @@ class View {
   /// What our own book says: believed, but no news to anybody.
   void remember(const wire::MemberUpdate& known, port::Outbox& out);
   Members::Change hear(const wire::MemberUpdate& said, Instant now, port::Outbox& out);
+  /// Erases a member that is not live.
+  void forget(NodeId node);
   /// Members that were up and are not any more, since this was asked last.
   std::vector<NodeId> take_lost() { return std::exchange(lost_, {}); }
   /// Our own probe of a member failed: we are one of its accusers.

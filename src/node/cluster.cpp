@@ -68,7 +68,8 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   renewed_ = boot.records.contains(storage::fork_record) && !boot.records.contains(recovery::BootIdCheck::record_name);
   if ((in_doubt || !boot.damage.empty() || !boot.lost.empty()) && !std::exchange(renewed_, true)) votes.renew(out);
   recovering.start(in_doubt, ring(), boot.node, tickets, out);
-  membership.on_ring(book.epoch(), health::member_ids(ring()), port::required_version(ring()));
+  membership.on_ring(book.epoch(), health::member_ids(ring()), out, port::required_version(ring()));
+  membership.set_forced_out(decode_book(boot.record(forced_out_record_name)));
   auto known = known_members(boot, record);
   if (before.generation) known.push_back({.node = boot.node, .generation = before.generation, .nonce = before.nonce});
   membership.start(record.cluster, std::move(known), now, out);

@@ -218,7 +218,7 @@ void EventDispatch::begin(port::ClientAsked&& event) const {
 }
 
 void EventDispatch::operator()(port::PeerConnected&& event) {
-  rooms.membership.on_connected(event.node, event.address);
+  rooms.membership.on_connected(event.node, event.address, out);
   if (rooms.cluster) rooms.cluster->on_connected(event.node, now, out);
 }
 

@@ -5,6 +5,7 @@
 
 #include "node/cluster.hpp"
 #include "node/memory_of_cluster.hpp"
+#include "node/peer_book.hpp"
 #include "ring/change.hpp"
 
 namespace starling::node {
@@ -97,7 +98,10 @@ void RingAdoption::on_saved(Cluster& cluster, const Result<storage::Answer>& ans
 
 void RingAdoption::adopt(Cluster& cluster, const ring::Ring& before, Instant now, port::Outbox& out) {
   const ring::Ring& ring = cluster.ring();
-  cluster.membership.on_ring(ring.epoch(), health::member_ids(ring), port::required_version(ring));
+  cluster.membership.on_ring(ring.epoch(), health::member_ids(ring), out, port::required_version(ring));
+  if (is_new_lineage(before, ring))
+    out.store(cluster.tickets.next(),
+              storage::SaveRecord{forced_out_record_name, encode_book(cluster.membership.forced_out())});
   cluster.events.on_ring(before, cluster.view(now));
   cluster.votes.on_ring(ring);
   cluster.voters.on_ring();

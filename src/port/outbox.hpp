@@ -33,6 +33,10 @@ struct Introduce {
   NodeId node;
   Address address;
 };
+/// Stops dialling `node`, and drops its address and its metrics. A connection that is open or being made stays.
+struct ForgetPeer {
+  NodeId node;
+};
 /// TimerElapsed comes at or after `at`. None is cancelled: the receiver ignores a stale one.
 struct ArmTimer {
   Ticket ticket;
@@ -67,7 +71,7 @@ struct Halt {
 
 /// No alias: what copies, moves and destroys any kind is compiled in outbox.cpp alone: a third less to build.
 struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce, ArmTimer, Store, AnswerClient,
-                             JoinedCluster, BecameReady, Halt, Notice, SiteCall> {
+                             JoinedCluster, BecameReady, Halt, Notice, SiteCall, ForgetPeer> {
   using variant::variant;
   Effect();
   Effect(const Effect&);

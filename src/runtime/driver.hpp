@@ -81,6 +81,7 @@ class Driver final : public EventSink {
   void carry_out(port::SendToAddress& effect) { links_.send(effect.to, effect.message); }
   void carry_out(port::SendDatagram& effect) { datagrams_.send(effect.to, effect.bytes); }
   void carry_out(port::Introduce& effect) { links_.introduce(effect.node, effect.address); }
+  void carry_out(port::ForgetPeer& effect) { links_.forget(effect.node); }
   void carry_out(port::ArmTimer& effect) { timers_.arm(effect.ticket, effect.at); }
   void carry_out(port::Store& effect) { disk_.submit(effect.ticket, std::move(effect.command)); }
   void carry_out(port::AnswerClient& effect);

@@ -67,6 +67,15 @@ void Connections::introduce(NodeId node, const Address& address) {
   if (peer.reported_disconnected && peer.connection == nullptr && peer.dialled == nullptr) dial(peer, ours_.newest);
 }
 
+void Connections::forget(NodeId node) {
+  const auto peer = std::ranges::find(peers_, node, &Peer::node);
+  if (peer == peers_.end() || peer->connection != nullptr || peer->dialled != nullptr || peer->retiring != nullptr ||
+      !peer->waiting.empty())
+    return;
+  by_node_.erase(node);
+  peers_.erase(peer);
+}
+
 void Connections::join(ClusterId cluster) {
   ours_.cluster = cluster;
   for (auto& connection : connections_)

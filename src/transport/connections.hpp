@@ -1,7 +1,7 @@
 #pragma once
 
 #include <array>
-#include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -21,7 +21,7 @@ namespace starling::transport {
 ///
 /// Connections are dialled on demand, and messages wait in a bounded queue. A failed dial drops the queue, delivers the
 /// refusals of forwarded writes and then PeerDisconnected. The peer is then redialled with backoff, because the node
-/// sends nothing to unreachable peers.
+/// sends nothing to unreachable peers. That ends when the node forgets the peer.
 ///
 /// Connections in use ping for themselves. Idle connections share a fixed number of pings per tick, so idle traffic
 /// does not grow with the cluster.
@@ -36,6 +36,8 @@ class Connections final : private ConnectionOwner {
   Connections(Driver& driver, const wire::Hello& ours) : driver_(driver), ours_(ours) {}
 
   void introduce(NodeId node, const Address& address);
+  /// See port::ForgetPeer. Must not be called from a callback of the driver.
+  void forget(NodeId node);
   /// Sets the cluster id for handshakes and closes connections to other clusters.
   void join(ClusterId cluster);
   /// Sets this node's address for handshakes. If it is new, closes all connections, whose hellos name the old one.
@@ -112,7 +114,7 @@ class Connections final : private ConnectionOwner {
 
   Driver& driver_;
   wire::Hello ours_;
-  std::deque<Peer> peers_;  ///< in order of first use
+  std::list<Peer> peers_;  ///< in order of first use
   std::unordered_map<NodeId, Peer*> by_node_;
   std::map<Address, UnknownPeer> unknown_peers_;
   std::vector<std::unique_ptr<Connection>> connections_;

@@ -51,7 +51,7 @@ void GossipNetwork::boot(std::size_t node) {
   process.room = std::make_unique<Membership>(profile_, process.self, random_.fork());
   port::Outbox out;
   process.room->on_seeds(process.seeds, now_, out);
-  process.room->on_ring(Epoch{1}, {});
+  process.room->on_ring(Epoch{1}, {}, out);
   process.room->start(cluster, process.book, now_, out);
   drain(node, out);
 }
@@ -145,7 +145,7 @@ void GossipNetwork::handle(const Due& due) {
   } else if (const auto* timer = std::get_if<TimerDue>(&due.what)) {
     process.room->on_timer(timer->number, now_, out);
   } else if (const auto& link = std::get<LinkDue>(due.what); link.up) {
-    process.room->on_connected(link.peer);
+    process.room->on_connected(link.peer, nodes_[link.peer.value - 1].self.peer, out);
   } else {
     process.room->on_disconnected(link.peer, now_, out);
   }

@@ -13,7 +13,7 @@ using wire::MemberUpdate;
 LoneMember::LoneMember(std::size_t peers, membership::Profile profile) : room(profile, statement(us()), Random(7)) {
   std::vector<MemberUpdate> known;
   for (std::size_t i = 0; i < peers; ++i) known.push_back(statement(peer(i)));
-  room.on_ring(Epoch{1}, {});
+  room.on_ring(Epoch{1}, {}, out);
   room.start(cluster, known, now, out);
   collect();
 }
@@ -120,6 +120,8 @@ void LoneMember::collect() {
       notices.push_back(std::move(*notice));
     } else if (const auto* introduced = std::get_if<port::Introduce>(&effect)) {
       introductions.push_back(*introduced);
+    } else if (const auto* peer = std::get_if<port::ForgetPeer>(&effect)) {
+      forgotten.push_back(peer->node);
     } else if (auto* halt = std::get_if<port::Halt>(&effect)) {
       halts.push_back(std::move(*halt));
     }

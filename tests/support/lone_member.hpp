@@ -68,6 +68,7 @@ class LoneMember {
   std::vector<std::pair<Address, wire::Message>> messages_to_addresses;
   std::vector<port::Notice> notices;
   std::vector<port::Introduce> introductions;
+  std::vector<NodeId> forgotten;
   std::vector<port::Halt> halts;
   port::Outbox out;
 

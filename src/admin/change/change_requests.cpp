@@ -36,7 +36,7 @@ bool comes(Kind kind, std::size_t place) { return kind == Kind::join || (kind ==
 
 /// Gossip, and those who ask to be members of this ring: gossip has not told of them yet.
 std::vector<membership::Named> nameable(const health::Roster& roster, const ring::Ring& ring, Instant now) {
-  return membership::everybody(roster.membership.members(), roster.joiners.waiting(ring, now));
+  return membership::everybody(roster.membership, roster.joiners.waiting(ring, now));
 }
 
 /// Returns an empty intent if there is nothing to regroup.
@@ -53,7 +53,7 @@ Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, 
                                                   Instant now) {
   if (request.kind == Kind::regroup) return regrouping(roster);
   const auto joiners = roster.waiting(now);
-  const auto known = membership::everybody(roster.membership.members(), joiners);
+  const auto known = membership::everybody(roster.membership, joiners);
   topology::Intent intent{.come = {}, .go = {}, .swap = request.kind == Kind::replace, .replicas = request.replicas};
   intent.awaits_leavers = !request.skip_checks;
   for (std::size_t place = 0; place < request.nodes.size(); ++place) {
@@ -326,7 +326,7 @@ void ChangeRequests::after_step(const port::View& view, port::Outbox& out) {
         result->before.settled()
             ? topology::forecast(result->before, result->ring, topology::away(view))
             : topology::Forecast{.begun = result->ring, .last = result->ring, .further_changes = 0, .moves_least = 0};
-    const auto known = membership::everybody(roster_.membership.members(), ordered.joiners);
+    const auto known = membership::everybody(roster_.membership, ordered.joiners);
     auto reply = change_reply(result->before, forecast, known, partition_bytes_);
     prepend_warnings(reply, ordered.warnings);
     out.answer(client, std::move(reply));

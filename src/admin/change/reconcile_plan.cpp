@@ -24,7 +24,7 @@ class Planner {
   Planner(const health::Roster& roster, const RingChanges& changes, const port::ChangeRequest& request,
           PartitionSize size, Instant now)
       : roster_(roster), changes_(changes), ring_(roster.ring()), request_(request), size_(size), now_(now) {
-    const auto known = membership::everybody(roster.membership.members(), joiners_);
+    const auto known = membership::everybody(roster.membership, joiners_);
     const health::Machines machines(roster, now);
     for (const port::NodeName& name : request.nodes) {
       const std::vector<NodeId> of_machine = machines.find_wanted(name, request.nodes);

@@ -35,7 +35,7 @@ std::vector<NodeId> incomplete_survivors(const health::Roster& roster, std::span
 }  // namespace
 
 Result<std::vector<NodeId>> gone_for_good(const health::Roster& roster, std::span<const port::NodeName> names) {
-  std::vector<membership::Named> known = membership::everybody(roster.membership.members(), {});
+  std::vector<membership::Named> known = membership::everybody(roster.membership, {});
   for (const ring::Member& member : roster.ring().members())
     if (std::ranges::find(known, member.id, &membership::Named::node) == known.end())
       known.push_back({.node = member.id, .name = {}, .peer = {}});

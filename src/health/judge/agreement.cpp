@@ -21,7 +21,7 @@ bool needs_operator(const Roster& roster, const topology::Obstacles& obstacles) 
 
 /// Returns the advice to begin a new lineage, without the members that are down.
 std::string advise_new_lineage(const Roster& roster) {
-  const auto known = membership::everybody(roster.membership.members(), {});
+  const auto known = membership::everybody(roster.membership, {});
   std::string down;
   for (const ring::Member& member : roster.ring().members()) {
     if (roster.membership.reachable(member.id)) continue;

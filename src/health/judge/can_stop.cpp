@@ -116,7 +116,7 @@ class Stop {
 
 /// Finds the process that a name stands for: a running node rather than the member that it succeeds.
 Result<NodeId> find_process(const Roster& roster, const port::NodeName& name, Instant now) {
-  const auto known = membership::everybody(roster.membership.members(), roster.waiting(now));
+  const auto known = membership::everybody(roster.membership, roster.waiting(now));
   const auto is_member = [&](NodeId node) { return roster.ring().find(node) != nullptr; };
   const auto running =
       find_node(name, known, [&](NodeId node) { return is_member(node) && roster.membership.reachable(node); });

@@ -186,7 +186,7 @@ void EventWatch::on_ring(const ring::Ring& before, const port::View& view) {
       changed[change].push_back(node);
   for (const auto& [change, members] : changed) {
     // Until gossip names a new node, only the members that it has asked to join know it.
-    const auto known = membership::everybody(roster_.membership.members(), roster_.joiners.waiting(before, view.now));
+    const auto known = membership::everybody(roster_.membership, roster_.joiners.waiting(before, view.now));
     if (const auto subject = event_subject(members, known, ring))
       record(id_of(change), fmt::format("{} {}", *subject, change));
   }

@@ -24,7 +24,7 @@ bool share_launcher(const wire::MemberUpdate& a, const wire::MemberUpdate& b) {
 
 Machines::Machines(const Roster& roster, Instant now) {
   const auto joiners = roster.waiting(now);
-  known_ = membership::everybody(roster.membership.members(), joiners);
+  known_ = membership::everybody(roster.membership, joiners);
   for (const ring::Member& member : roster.ring().members()) machine_of_[member.id] = member.machine;
   for (const wire::MemberUpdate& heard : roster.membership.members())
     if (!heard.machine.empty() && machine_of_.contains(heard.node)) machine_of_[heard.node] = heard.machine;

@@ -18,6 +18,7 @@ class PeerLatencies {
  public:
   void on_sent(NodeId to, const wire::Message& message, Instant now);
   void on_arrived(NodeId from, const wire::Message& message, Instant now);
+  void forget(NodeId node) { peers_.erase(node); }
 
   using NameOf = std::function<std::string(NodeId)>;
   void append_to(std::vector<port::Metric>& metrics, const NameOf& name_of) const;

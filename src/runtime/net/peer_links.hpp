@@ -2,7 +2,6 @@
 
 #include <memory>
 
-#include "transport/connections.hpp"
 #include "runtime/auth/credentials.hpp"
 #include "runtime/log/log.hpp"
 #include "runtime/log/log_limit.hpp"
@@ -11,6 +10,7 @@
 #include "runtime/metrics/peer_traffic.hpp"
 #include "runtime/net/listener.hpp"
 #include "runtime/net/stream.hpp"
+#include "transport/connections.hpp"
 
 namespace starling::runtime {
 
@@ -23,6 +23,10 @@ class PeerLinks final : private transport::Driver {
 
   Result<> listen(const Address& at);
   void introduce(NodeId node, const Address& address) { links_.introduce(node, address); }
+  void forget(NodeId node) {
+    links_.forget(node);
+    answer_times_.forget(node);
+  }
   /// Hellos name this cluster from now on; links to nodes of others are closed.
   void join(ClusterId cluster) { links_.join(cluster); }
   void move_to(const Address& ours) { links_.move_to(ours); }

@@ -22,6 +22,7 @@ struct CarryOut {
     host.network_.send_datagram(host.index_, effect.to, std::move(effect.bytes));
   }
   void operator()(port::Introduce&& effect) { host.network_.introduce(host.index_, effect.node, effect.address); }
+  void operator()(port::ForgetPeer&& effect) { host.network_.forget(host.index_, effect.node); }
   void operator()(port::ArmTimer&& effect) { host.arm(effect.ticket, effect.at); }
   void operator()(port::Store&& effect) { host.disk_.submit(effect.ticket, std::move(effect.command)); }
   void operator()(port::AnswerClient&& effect) {

@@ -87,6 +87,7 @@ void Network::count(std::size_t bytes) {
 }
 
 void Network::introduce(HostIndex host, NodeId node, Address address) { links_of(host).introduce(node, address); }
+void Network::forget(HostIndex host, NodeId node) { links_of(host).forget(node); }
 
 /// Of the process that runs there.
 transport::Connections& Network::links_of(HostIndex host) {

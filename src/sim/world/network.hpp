@@ -8,11 +8,11 @@
 #include <optional>
 
 #include "base/random.hpp"
-#include "transport/connections.hpp"
 #include "port/event.hpp"
 #include "sim/model/links.hpp"
 #include "sim/world/agenda.hpp"
 #include "sim/world/tcp.hpp"
+#include "transport/connections.hpp"
 
 namespace starling::sim {
 
@@ -48,6 +48,7 @@ class Network final : private Machines {
   void send(HostIndex from, NodeId to, const wire::Message& message);
   void send(HostIndex from, Address to, const wire::Message& message);
   void introduce(HostIndex host, NodeId node, Address address);
+  void forget(HostIndex host, NodeId node);
 
   /// Every connection of this host breaks, and what is under way on it is lost.
   void break_connections(HostIndex host);

@@ -43,6 +43,14 @@ TEST_CASE("a node that starts speaks to each of its seeds at once: of three that
   CHECK(spoken_to == seeds);
 }
 
+TEST_CASE("and to an unknown node that has connected before") {
+  Membership room(Profile::lan(), LoneMember::statement(NodeId{1}), Random(1));
+  port::Outbox out;
+  room.on_connected(NodeId{2}, LoneMember::address_of(NodeId{2}), out);
+  room.start(ClusterId{77}, {}, Instant{}, out);
+  CHECK(std::get<port::SendDatagram>(out.effects().front()).to == LoneMember::address_of(NodeId{2}));
+}
+
 TEST_CASE("alone in the cluster, nothing is sent and little is done") {
   LoneMember member(0);
   member.run_for(1h);
@@ -122,7 +130,7 @@ TEST_CASE("a member that is not known to be alive may be back as an older releas
     CAPTURE(state);
     LoneMember member(2);
     const NodeId missed = LoneMember::peer(0), present = LoneMember::peer(1);
-    member.room.on_ring(Epoch{1}, {LoneMember::us(), missed, present});
+    member.room.on_ring(Epoch{1}, {LoneMember::us(), missed, present}, member.out);
     member.say(present, wire::Gossip{}, {LoneMember::statement(missed, state)});
     REQUIRE(member.view_of(missed).state != MemberState::alive);
     member.forget();
@@ -224,7 +232,7 @@ TEST_CASE("the highest epoch heard is told with whoever spoke of it last") {
   CHECK(member.room.newer_epoch()->from == LoneMember::peer(0));
   member.say_by_stream(LoneMember::peer(2), wire::PushPull{.reply_wanted = false, .epoch = Epoch{4}, .members = {}});
   CHECK(member.room.newer_epoch()->from == LoneMember::peer(2));
-  member.room.on_ring(Epoch{4}, {});
+  member.room.on_ring(Epoch{4}, {}, member.out);
   CHECK_FALSE(member.room.newer_epoch());
   member.forget();
   member.say(LoneMember::peer(0), wire::Ping{1, {}});
@@ -242,7 +250,7 @@ TEST_CASE("a broken connection makes a live member unreachable until it is back,
   member.run_answered_for(1100ms);
   const auto knocks = member.messages_with<wire::StreamPing>();
   CHECK(std::any_of(knocks.begin(), knocks.end(), [&](const auto& knock) { return knock.first == peer; }));
-  member.room.on_connected(peer);
+  member.room.on_connected(peer, LoneMember::address_of(peer), member.out);
   CHECK(member.room.reachable(peer));
   member.room.on_disconnected(peer, member.now, member.out);
   member.say_by_stream(peer, wire::StreamPing{1});
@@ -267,8 +275,23 @@ TEST_CASE("a member that only others can reach stays out of reach when they tell
   member.say(LoneMember::peer(1), wire::Gossip{}, {LoneMember::statement(cut_off, MemberState::alive, 1)});
   REQUIRE(member.view_of(cut_off).state == MemberState::alive);
   CHECK_FALSE(member.room.reachable(cut_off));
-  member.room.on_connected(cut_off);
+  member.room.on_connected(cut_off, LoneMember::address_of(cut_off), member.out);
   CHECK(member.room.reachable(cut_off));
+}
+
+TEST_CASE("a dead member that connects is told at once that it is taken for dead") {
+  LoneMember member(3);
+  const NodeId back = LoneMember::peer(0);
+  member.run_for(60s);
+  REQUIRE(member.view_of(back).state == MemberState::dead);
+  port::Outbox out;
+  member.room.on_connected(back, LoneMember::address_of(back), out);
+  REQUIRE(out.effects().size() == 1);
+  const auto& sent = std::get<port::SendDatagram>(out.effects().front());
+  CHECK(sent.to == LoneMember::address_of(back));
+  const auto said = wire::decode_datagram(sent.bytes)->updates.front();
+  CHECK(said.node == back);
+  CHECK(said.state == MemberState::dead);
 }
 
 TEST_CASE("leaving is gossiped, and done when it was passed on often enough") {
@@ -327,7 +350,7 @@ TEST_CASE("before it follows another member's suspicion, a node asks the suspect
   accused.accusers = {accuser};
   for (const bool is_connected : {true, false}) {
     LoneMember member(2);
-    if (is_connected) member.room.on_connected(suspect, accused.peer);
+    if (is_connected) member.room.on_connected(suspect, accused.peer, member.out);
     member.say(accuser, wire::Gossip{}, {accused});
     while (member.room.reachable(suspect)) member.run_answered_for(1s);
     const auto is_question = [&](const auto& sent) {
@@ -425,7 +448,7 @@ TEST_CASE("what the book says of ourselves makes this life later than that one")
 TEST_CASE("a member that gossip has not described speaks the version that the ring requires") {
   LoneMember member(1);
   const NodeId unheard{77};
-  member.room.on_ring(Epoch{2}, {LoneMember::us(), unheard}, ring::Feature::policy.since.protocol);
+  member.room.on_ring(Epoch{2}, {LoneMember::us(), unheard}, member.out, ring::Feature::policy.since.protocol);
   CHECK(member.room.speaks(unheard) == ring::Feature::policy.since.protocol);
 }
 

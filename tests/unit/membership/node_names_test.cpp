@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "support/lone_member.hpp"
+
 namespace starling::membership {
 
 TEST_CASE("a node is found by its host name if that is unambiguous") {
@@ -16,6 +18,12 @@ TEST_CASE("a node is found by its host name if that is unambiguous") {
   REQUIRE_FALSE(lookup("db-3"));
   CHECK(lookup("db-3").error().code == ErrorCode::invalid);
   CHECK_FALSE(lookup("db"));
+}
+
+TEST_CASE("a member of the ring of which nothing was heard is found by its id") {
+  test::LoneMember member(0);
+  member.room.on_ring(Epoch{2}, {test::LoneMember::us(), NodeId{7}}, member.out);
+  CHECK(find_node({.words = to_string(NodeId{7})}, everybody(member.room, {})).value() == NodeId{7});
 }
 
 }  // namespace starling::membership

@@ -28,6 +28,7 @@ Members cluster(std::size_t live, std::size_t dead, std::size_t left = 0) {
   return members;
 }
 
+const membership::FormerMembers no_ring;
 const Address ourselves = LoneMember::address_of(LoneMember::us());
 
 std::size_t tries(Outreach& outreach, const Members& members, std::size_t periods) {
@@ -39,7 +40,7 @@ std::size_t tries(Outreach& outreach, const Members& members, std::size_t period
 }  // namespace
 
 TEST_CASE("each of the live tries the dead so seldom that all together try about twice in a period") {
-  Outreach outreach(1s, Random(1));
+  Outreach outreach(1s, no_ring, Random(1));
   // 40 live and ourselves, one dead: 2 of 41 periods.
   const auto found = tries(outreach, cluster(40, 1), 41'000);
   CHECK(found > 1800);
@@ -47,7 +48,7 @@ TEST_CASE("each of the live tries the dead so seldom that all together try about
 }
 
 TEST_CASE("whoever is alone among the dead tries one of them in every period, and each in its turn") {
-  Outreach outreach(1s, Random(1));
+  Outreach outreach(1s, no_ring, Random(1));
   const auto members = cluster(0, 10);
   std::set<NodeId> tried;
   for (int i = 0; i < 200; ++i) tried.insert(outreach.take_turn(members, ourselves, Instant{})->node);
@@ -55,13 +56,14 @@ TEST_CASE("whoever is alone among the dead tries one of them in every period, an
 }
 
 TEST_CASE("the departed are left in peace, and so is a cluster where nobody is missed") {
-  Outreach outreach(1s, Random(1));
+  Outreach outreach(1s, no_ring, Random(1));
   CHECK(tries(outreach, cluster(3, 0, 5), 1000) == 0);
 }
 
 TEST_CASE("whoever said goodbye is missed if the ring counts on it") {
-  Outreach outreach(1s, Random(1));
-  outreach.expect({LoneMember::us(), LoneMember::peer(0), LoneMember::peer(3)});
+  membership::FormerMembers former;
+  former.on_ring({LoneMember::us(), LoneMember::peer(0), LoneMember::peer(3)}, false, {});
+  Outreach outreach(1s, former, Random(1));
   const auto members = cluster(3, 0, 5);
   std::set<NodeId> tried;
   for (int i = 0; i < 200; ++i)
@@ -70,7 +72,7 @@ TEST_CASE("whoever said goodbye is missed if the ring counts on it") {
 }
 
 TEST_CASE("a seed is missed until somebody lives there; our own address never is") {
-  Outreach outreach(1s, Random(1));
+  Outreach outreach(1s, no_ring, Random(1));
   const Address seed = LoneMember::address_of(LoneMember::peer(0));
   outreach.set_seeds({seed, ourselves});
   const auto contact = outreach.choose(cluster(0, 0), ourselves);

@@ -172,6 +172,21 @@ TEST_CASE_FIXTURE(Node, "a dial that is not answered is given up, told, and trie
   CHECK(std::ranges::count(made, true, &Made::gone) + 1 >= std::ssize(made));
 }
 
+TEST_CASE_FIXTURE(Node, "a forgotten peer is dialled no more, but keeps an open connection") {
+  connections.introduce(NodeId{6}, theirs);
+  connections.send(NodeId{6}, wire::StreamPing{1});
+  while (count<port::PeerDisconnected>() == 0) pass(250ms);
+  connections.forget(NodeId{6});
+  const std::size_t dials = made.size();
+  pass(10s);
+  CHECK(made.size() == dials);
+
+  send_hello(connect(theirs), 6);
+  connections.forget(NodeId{6});
+  CHECK(connections.send(NodeId{6}, wire::StreamPing{2}) > 0);
+  CHECK(has_sent(made.back(), wire::StreamPing{2}));
+}
+
 TEST_CASE_FIXTURE(Node, "a connection that answered once and is silent then is given up and dialled anew") {
   connections.introduce(NodeId{6}, theirs);
   connections.send(NodeId{6}, wire::StreamPing{1});
