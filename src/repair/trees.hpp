@@ -10,7 +10,8 @@
 namespace starling::repair {
 
 /// Has the Merkle trees of our partitions built in the background, one at a time and a bounded
-/// number of rows at a time, with rests in which others have the disk.
+/// number of rows at a time, with rests in which others have the disk. While no tree is missing, it strips
+/// rows again in the same way (storage/unstripped_rows.hpp).
 class Trees {
  public:
   void want(PartitionId partition) { wanted_.insert(partition); }
@@ -30,6 +31,8 @@ class Trees {
 
  private:
   std::set<PartitionId> wanted_;
+  std::set<PartitionId> unstripped_;
+  bool is_stripping_{};
   std::map<PartitionId, std::uint64_t> built_for_;  ///< so many live siblings
   PartitionId building_;
   std::optional<port::Ticket> waiting_;

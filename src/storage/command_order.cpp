@@ -12,8 +12,8 @@ namespace {
 bool may_be_overtaken(const Command& command) {
   if (const auto* save = std::get_if<SaveRecord>(&command)) return save->name == witnessed_votes_record;
   if (is_read(command)) return !is_any_of<CheckActors, ListActors, RefuseReads>(command);
-  return is_any_of<MergePage, Reap, RemoveExpired, KeepHint, KeepPayload, SettleHints, MergeLinked, DeleteAbsent>(
-      command);
+  return is_any_of<MergePage, Reap, RemoveExpired, KeepHint, KeepPayload, SettleHints, MergeLinked, DeleteAbsent,
+                   StripRows>(command);
 }
 
 }  // namespace

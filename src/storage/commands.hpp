@@ -326,7 +326,7 @@ struct Command
                    MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey, BuildTree, DropTree, SumLeaves,
                    ScanUnseen, ListDigests, MergePage, Reap, Recover, RefuseReads, ListPartitions, Measure,
                    DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets, GetDigests, RemoveExpired,
-                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent> {
+                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent, StripRows> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -342,7 +342,7 @@ struct Answer
                    ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer, RecoverAnswer, ListPartitionsAnswer, MeasureAnswer,
                    DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer, DigestsAnswer,
                    RemoveExpiredAnswer, ReadChangesAnswer, ListHeldAnswer, FindChangedAnswer, MergeLinkedAnswer,
-                   DeleteAbsentAnswer> {
+                   DeleteAbsentAnswer, StripRowsAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

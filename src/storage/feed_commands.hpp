@@ -116,8 +116,9 @@ struct MergeLinkedAnswer {
 /// when answered.
 struct DeleteAbsent {
   RemainingKeys keys;
-  causal::Seen absent;  ///< the other site's `seen` without its `held`; an alias counts as its dot
-  std::uint64_t hlc{};  ///< of the tombstones
+  causal::Seen absent;           ///< the other site's `seen` without its `held`; an alias counts as its dot
+  std::uint64_t hlc{};           ///< of the tombstones
+  std::vector<Token> skipped{};  ///< ascending; their keys stay as they are
 };
 struct DeleteAbsentAnswer {
   std::vector<UnseenRow> rows{};  ///< filled: for the other replicas

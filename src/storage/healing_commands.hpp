@@ -31,6 +31,7 @@ struct PartitionSurvey {
   bool damaged{};  ///< a row that was to be read is damaged: Recover it
   std::uint64_t unverified{};  ///< 0, or the stamp for MarkVerified
   bool recovering{};           ///< its reads are refused (RefuseReads)
+  bool unstripped{};           ///< StripRows would shrink many of its rows
 };
 struct SurveyAnswer {
   std::vector<PartitionSurvey> partitions;  ///< in the order of the question
@@ -50,6 +51,15 @@ struct BuildTree {
 };
 struct BuildTreeAnswer {
   bool built{};
+};
+
+/// Goes on rewriting the rows that lose a quarter of their size when they are stripped, a bounded number at a time.
+struct StripRows {
+  PartitionId partition;
+  Token first, last;  ///< the partition's range
+};
+struct StripRowsAnswer {
+  bool done{};
 };
 
 /// Throws a tree away. The next one is built by reading every row, which finds damage. Counts as a read.

@@ -28,6 +28,8 @@ void PendingChanges::add(const Command& command) {
     partitions_.push_back(page->partition);
   else if (const auto* reap = std::get_if<Reap>(&command))
     partitions_.push_back(reap->partition);
+  else if (const auto* strip = std::get_if<StripRows>(&command))
+    partitions_.push_back(strip->partition);
   else if (const auto* drop = std::get_if<DropPartition>(&command))
     partitions_.push_back(drop->partition);
   else if (const auto* absent = std::get_if<DeleteAbsent>(&command))

@@ -329,7 +329,10 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
   const auto& [partition, key, exists, share, asked_for, can_wait] = place;
   Slot& slot = this->slot(partition);
   if (asked_for && !planted(Bug::digest_outdated)) keep_digest(key.token, stripped);
-  if (!stripped.context.empty()) slot.unreceived.on_stored(stripped.context, slot.state.seen(), replaced_.now_ms());
+  if (!stripped.context.empty()) {
+    slot.unreceived.on_stored(stripped.context, slot.state.seen(), replaced_.now_ms());
+    slot.unstripped.add(stripped);
+  }
   if (changes_.has_readers()) changes_.on_row_written(tracked(partition), key, stripped, origin_, replaced_.now_ms());
   const bool says_nothing = stripped.siblings.empty() && stripped.context.empty();
   const bool stays = !says_nothing && !(planted(Bug::tombstone_dropped) && !stripped.live());

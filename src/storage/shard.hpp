@@ -24,6 +24,7 @@
 #include "storage/replaced_writes.hpp"
 #include "storage/seen_snapshot.hpp"
 #include "storage/unreceived_writes.hpp"
+#include "storage/unstripped_rows.hpp"
 #include "storage/verification.hpp"
 
 namespace starling::storage {
@@ -104,6 +105,7 @@ class Shard {
     std::uint64_t gained_ms{};            ///< when it was last dropped, recovered or transferred here
     std::optional<PartitionIndex> index;  ///< none until a command needs it
     UnreceivedWrites unreceived{};
+    UnstrippedRows unstripped{};
     RecentChanges recent{};
     causal::WaitingOffers offers{};
     causal::Dot last_drop{};  ///< the last that issue_for_drop() has issued in this process
@@ -180,6 +182,7 @@ class Shard {
   Outcome<Answer> execute(const Survey& survey);
   Outcome<Answer> execute(const BuildTree& build);
   Outcome<Answer> execute(const DropTree& drop);
+  Outcome<Answer> execute(const StripRows& strip);
   Outcome<Answer> execute(const SumLeaves& sum);
   Outcome<Answer> execute(const ScanUnseen& scan);
   Outcome<Answer> execute(const ListDigests& list);
@@ -228,7 +231,7 @@ class Shard {
   void mark_drop(PartitionId partition, causal::Object& filled);
   /// Makes links resync, and watches and feed readers start again, because a value has gone without a tombstone.
   void note_unexplained_removal(PartitionId partition, ring::KeyKind kind);
-  /// Sets `site_` and `other_sites_` from an encoded ring.
+  /// Sets `cluster_`, `site_` and `other_sites_` from an encoded ring.
   void learn_site(BytesView ring);
   /// Adopts the `seen` of a pull's last page.
   void adopt_pulled(const MergePage& page);
@@ -308,8 +311,9 @@ class Shard {
   DigestCache digests_;
   ChangeTracker changes_;
   std::vector<ClusterId> other_sites_;
-  ClusterId site_;    ///< this cluster, if the saved ring links it with another
-  ClusterId origin_;  ///< of the rows that a link is merging
+  ClusterId cluster_;  ///< of the saved ring; its actors name it
+  ClusterId site_;     ///< this cluster, if the saved ring links it with another
+  ClusterId origin_;   ///< of the rows that a link is merging
   ReplacedWrites replaced_;
   Verification verification_;
   std::uint64_t hints_max_;

@@ -10,6 +10,7 @@
 #include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
 #include "causal/visibility.hpp"
+#include "format/large/content.hpp"
 #include "ring/ring.hpp"
 #include "storage/change_search.hpp"
 #include "storage/shard.hpp"
@@ -37,11 +38,23 @@ bool removes_without_write(const causal::Object& stored, const causal::Object& i
   return !causal::brings_write(incoming, stored, seen) && std::ranges::any_of(stored.siblings, goes);
 }
 
+/// Returns the bytes of the values that the join takes from the row, with those of their chunks.
+std::uint64_t bytes_replaced(const causal::Object& stored, const causal::Object& incoming) {
+  std::uint64_t bytes = 0;
+  for (const causal::Sibling& old : stored.siblings) {
+    if (!causal::is_value(old) || !incoming.context.covers(old.dot) || incoming.find(old.dot) != nullptr) continue;
+    const auto manifest = format::large::manifest_in(old.value);
+    bytes += manifest ? manifest->bytes : old.value.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 void Shard::learn_site(BytesView ring) {
   const auto decoded = ring::decode_ring(ring);
-  site_ = decoded && decoded->policy().sites.has_other_site() ? decoded->cluster() : ClusterId();
+  cluster_ = decoded ? decoded->cluster() : ClusterId();
+  site_ = decoded && decoded->policy().sites.has_other_site() ? cluster_ : ClusterId();
   other_sites_.clear();
   if (!site_) return;
   for (const ring::Link& link : decoded->policy().sites.links) other_sites_.push_back(link.cluster);
@@ -81,8 +94,13 @@ Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page
     auto object = decode_linked_row(row, page.base);
     if (!object) return Result<>(std::unexpected(std::move(object.error())));
     if (is_on_reserve_ && object->live()) {
-      all = fail(ErrorCode::disk_full, "a disk is full, and takes only deletes");
-      continue;
+      // A key that was deleted and written again comes as one row, which must free the space as the delete would.
+      const auto found = load(page.partition, row.key);
+      if (!found) return std::unexpected(found.error());
+      if (!*found || bytes_replaced((*found)->object, *object) < 2 * row.object.size()) {
+        all = fail(ErrorCode::disk_full, "a disk is full, and takes only deletes");
+        continue;
+      }
     }
     auto merged = merge(page.partition, row.key, *std::move(object), Incoming::of_many);
     if (!merged) return std::unexpected(std::move(merged.error()));
@@ -159,7 +177,7 @@ bool Shard::report_removals(PartitionId partition, ring::KeyKind kind, const Rem
 causal::Dot Shard::issue_for_drop(PartitionId partition, const causal::VersionVector& context) {
   Slot& slot = this->slot(partition);
   causal::PartitionState issuer(slot.last_drop.actor, slot.last_drop.n, slot.state.seen());
-  return slot.last_drop = issuer.issue(context, random_, site_);
+  return slot.last_drop = issuer.issue(context, random_, cluster_);
 }
 
 void Shard::mark_drop(PartitionId partition, causal::Object& filled) {
@@ -196,7 +214,8 @@ Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
   page.needs = [&](Token, const RowSummary& row) { return !row.single || is_absent(*row.only_dot()); };
   auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
     const auto goes = [&](const causal::Sibling& one) { return !one.tombstone && is_absent(one.dot); };
-    if (std::erase_if(object.siblings, goes) == 0) return RowPage::Verdict::passed_over;
+    if (std::ranges::binary_search(remove.skipped, key.token) || std::erase_if(object.siblings, goes) == 0)
+      return RowPage::Verdict::passed_over;
     bytes += row_bytes;
     if (bytes > absent_bytes_max && !puts.empty()) return RowPage::Verdict::no_room;
     puts.push_back({.partition = partition,

@@ -80,6 +80,7 @@ Shard::Outcome<Answer> Shard::execute(const DropPartition& drop) {
   slot.state = {};
   slot.index.reset();
   slot.recent = {};
+  slot.unstripped = {};
   slot.offers = {};
   changes_.on_partition_reset(drop.partition);
   slot.damaged = false;

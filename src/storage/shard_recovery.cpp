@@ -86,6 +86,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
       if (!object) return fail(ErrorCode::storage_failed, object.error().message);
       object->context.join(before);
       for (const causal::Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
+      slot.unstripped.add(*object);
       return engine_->update(key, encode_row(key.token, *object));
     });
   if (!done) return std::unexpected(std::move(done.error()));

@@ -73,6 +73,7 @@ Shard::Outcome<Answer> Shard::execute(const Survey& survey) {
     found.live = tree.live();
     found.tombstones = tree.spent();
     found.tree_built = true;
+    found.unstripped = slot.unstripped.is_due(found.seen, found.live);
   }
   return answer;
 }
@@ -100,6 +101,7 @@ Shard::Outcome<Answer> Shard::execute(const BuildTree& build) {
   std::vector<std::pair<Token, RowShare>> shares;  // the page may be deferred, and read again
   auto read_to = page.read(*engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t row_bytes) {
     if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
+    slot(build.partition).unstripped.add(object);
     shares.emplace_back(key.token, share_of(key.token, object));
     return RowPage::Verdict::taken;
   });

@@ -127,10 +127,10 @@ causal::PutOutcome Shard::apply(Put& put, causal::Object&& stored, causal::Objec
     // On a full disk these are put once more.
     const bool repeats = put.may_use_reserve || ring::precedes_delete(put.key);
     causal::Sibling sibling = repeats ? put.sibling : std::move(put.sibling);
-    outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_, site_);
+    outcome = causal::apply_put(state, std::move(stored), put.context, std::move(sibling), random_, cluster_);
   }
   if (needs_record(put, outcome.filled)) {
-    outcome.record = state.issue(outcome.filled.context, random_, site_);
+    outcome.record = state.issue(outcome.filled.context, random_, cluster_);
     causal::add_retry_record(outcome.filled, outcome.record, request, hlc, found_nothing);
   }
   const bool is_written = !outcome.repeated;  // other replicas may have the sibling of an earlier attempt

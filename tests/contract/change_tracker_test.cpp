@@ -109,6 +109,18 @@ TEST_CASE_FIXTURE(History, "a link resyncs from a replica to which an older rele
   CHECK_FALSE(state_at(other_site).live());
 }
 
+TEST_CASE_FIXTURE(History, "readers start again at a replica where an older release has reaped") {
+  add_value(a);
+  read({&a});
+  remove_values(a);
+  reap_one(a);
+  pull(b, a);  // without bounds
+  Bytes only_the_time = "\x01";
+  storage::seal(only_the_time, hash64(storage::reaped_record));
+  restart_with_record(b, storage::reaped_record, only_the_time);
+  check_readers_at(b);
+}
+
 TEST_CASE_FIXTURE(History, "no cache vouches for a delete that an excluded replica has missed") {
   add_value(a);
   merge(b, a);

@@ -195,7 +195,7 @@ FOR_EACH_DISK("a tombstone stays until a new replica would learn from `seen` wha
   CHECK(reap(sink, {}).reaped == 1);
 }
 
-FOR_EACH_DISK("a cluster takes actors of its site once it is linked") {
+FOR_EACH_DISK("a cluster takes actors of its site once it has a ring") {
   LinkedStore store;
   CHECK_FALSE(causal::is_of_site(replace_value(store, "a", "1").dot.actor, source_site));
   join_site(store, source_site);

@@ -11,7 +11,7 @@ test('contract faults of the log',
   suite: ['contract', 'storage'], timeout: 900)
 test('contract storage',
   executable('contract_storage', 'conversion_test.cpp', 'boot_test.cpp', 'engine_test.cpp', 'expiry_test.cpp', 'hints_test.cpp', 'pages_test.cpp', 'partitions_test.cpp', 'pending_test.cpp', 'reaping_test.cpp', 'removed_files_test.cpp', 'renaming_test.cpp', 'reserve_test.cpp',
-    'links_test.cpp', 'shard_test.cpp', 'trees_test.cpp',
+    'links_test.cpp', 'shard_test.cpp', 'stripping_test.cpp', 'trees_test.cpp',
     dependencies: [storage_conversion, sim_vfs, fmt, rapidcheck, test_main]),
   suite: ['contract', 'storage'], timeout: 900)  # it waits for a real disk
 test('contract links model',

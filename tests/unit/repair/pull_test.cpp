@@ -18,6 +18,21 @@ TEST_CASE("what a replica has missed is pulled after the second look, and claime
   CHECK(world.get(c, 7).siblings == world.get(a, 7).siblings);
 }
 
+TEST_CASE("the rows that a pull has brought are stripped afterwards") {
+  HealingWorld world(quick, 1);
+  causal::Seen history;
+  for (std::uint64_t actor = 1; actor <= 100; ++actor) history.join(ActorId{actor}, {7, {}});
+  for (const NodeId node : {a, b}) world.run(node, storage::MergePage{PartitionId{0}, {}, history});
+  for (int key = 0; key < 40; ++key) world.merge(b, key, world.put(a, key));
+  world.start();
+  world.pass(2min);
+  const storage::ScanUnseen scan{
+      .partition = {0}, .first = {0}, .last = {~0ULL}, .rows_max = 100, .bytes_max = 1 << 20};
+  const auto rows = std::get<storage::ScanUnseenAnswer>(world.run(c, scan)).rows;
+  REQUIRE(rows.size() == 40);
+  for (const auto& row : rows) CHECK(causal::decode_object(row.object).value().context.empty());
+}
+
 TEST_CASE("the status tells of each copy what was fetched from it and what was sent to it") {
   HealingWorld world(quick);
   std::map<PartitionId, std::uint64_t> missed;
