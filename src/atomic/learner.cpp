@@ -82,7 +82,14 @@ NodeId Learner::choose_peer(PartitionId partition, const Step& step) const {
 
 bool Learner::on_storage(wire::RequestId request, Result<storage::Answer>& answer, Step& step) {
   if (Read* read = reads_.find(request)) {
-    answer ? on_own_row(*read, *answer, step) : give_to_proposer(*read, step);
+    if (answer) {
+      on_own_row(*read, *answer, step);
+    } else if (answer.error().code == ErrorCode::overloaded) {  // the proposer would ask the same disk, and others too
+      step.reply(read->job.from, wire::AtomicOutcome{read->job.request, overload_or_hang(answer.error(), step.view)});
+      end(*read);
+    } else {
+      give_to_proposer(*read, step);
+    }
     return true;
   }
   const Question* question = questions_.find(request);
