@@ -20,16 +20,23 @@ class Pool:
 
     def __init__(self, addresses: list[str], login: Login, greeting: bytes = b""):
         self.login, self.greeting = login, greeting
-        self.unopened = addresses * CONNECTIONS_MAX
+        self.addresses = addresses
         self.idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
+
+    async def fill(self) -> None:
+        """Opens all connections, so that their handshakes are no part of the load."""
+        self.idle = [await self.open(address) for address in self.addresses * CONNECTIONS_MAX]
 
     async def exchange(self, request: bytes, read: Callable[[asyncio.StreamReader], Awaitable[str]]) -> None:
         """`read` takes one response, and returns its error or an empty text."""
-        if not self.idle and not self.unopened:
+        if not self.idle:
             raise starling.Refused("OVERLOADED", "all connections are busy")
-        reader, writer = self.idle.pop() if self.idle else await self.open(self.unopened.pop())
+        reader, writer = self.idle.pop(0)
         writer.write(request)
-        error = await read(reader)
+        try:
+            error = await read(reader)
+        except (ConnectionError, asyncio.IncompleteReadError) as broken:
+            raise starling.InDoubt("CONNECTION_LOST", "the connection was closed") from broken
         self.idle.append((reader, writer))
         if error:
             raise (starling.InDoubt if "IN_DOUBT" in error else starling.Refused)("OVERLOADED", error)
@@ -81,6 +88,7 @@ class Requests:
             await self.bucket.put(f"large{number}", os.urandom(200_000), seen=None)
         items = {f"item{number}": bytes(100) for number in range(ITEMS)}
         await self.bucket.collection("timeline").mput(items, seen=None)
+        await asyncio.gather(self.redis_pool.fill(), self.http_pool.fill())
 
     def close(self) -> None:
         self.redis_pool.close()
