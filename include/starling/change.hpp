@@ -149,9 +149,10 @@ struct ChangeStatus {
 
 /// The result of a change of users, or of Client::finish_upgrade().
 struct PolicyReport {
-  std::uint64_t epoch{};               ///< of a ring that has the change
-  bool changed{};                      ///< false if the cluster had it already
-  std::vector<std::string> unaware{};  ///< names of the members that have not confirmed it; they learn it on contact
+  std::uint64_t epoch{};                ///< of a ring that has the change
+  bool changed{};                       ///< false if the cluster had it already
+  std::vector<std::string> unaware{};   ///< names of the members that have not confirmed it; they learn it on contact
+  std::vector<std::string> warnings{};  ///< matters to check
 
   using Bindings = BoundMembers<&PolicyReport::epoch, &PolicyReport::changed, &PolicyReport::unaware>;
 };

@@ -63,8 +63,16 @@ const Receipt* find_receipt(const Register& state, std::uint64_t fingerprint, co
   return in_row != nullptr || planted(Bug::receipt_not_cached) ? in_row : promises.retired().find(fingerprint);
 }
 
-const Receipt* find_receipt(const Register& state, const Job& job, const Promises& promises) {
-  return is_write(job.operation) ? find_receipt(state, job.fingerprint, promises) : nullptr;
+const Receipt* find_receipt(const Register& state, const Job& job, const BatchContext& context) {
+  if (!is_write(job.operation)) return nullptr;
+  const Receipt* own = find_receipt(state, job.fingerprint, context.promises);
+  if (own != nullptr || job.operation.adjacent_ids_ms == 0) return own;
+  for (const std::uint64_t fingerprint : job.adjacent_fingerprints) {
+    const Receipt* found = state.receipts.find(fingerprint);
+    if (found != nullptr && !context.view.time.has_passed(found->applied_ms + job.operation.adjacent_ids_ms))
+      return found;
+  }
+  return nullptr;
 }
 
 /// Returns the state of a key without a row. The row of any write within the retry window would still be there.
@@ -272,7 +280,7 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& cont
     return run_job(shown, job, context);
   }
   // At most once: a write with a receipt repeats its reply, and one without runs only after check_unapplied().
-  const Receipt* earlier = find_receipt(state, job, context.promises);
+  const Receipt* earlier = find_receipt(state, job, context);
   job.is_in_state = earlier != nullptr;
   job.needs_space = job.is_in_state && !operation.removes();
   job.changed.reset();
@@ -330,7 +338,7 @@ bool may_change(const Register& state, Batch& batch, BatchContext& context) {
   if (is_outdated(state, context.view.time) && !(state.value && is_copy(context.key, context.view.ring))) return true;
   std::uint64_t steps = 0;
   return std::ranges::any_of(batch, [&](Job& job) {
-    if (!is_write(job.operation) || find_receipt(state, job, context.promises) != nullptr) return false;
+    if (!is_write(job.operation) || find_receipt(state, job, context) != nullptr) return false;
     if (job.operation.has_program() && !job.changed && steps < batch_steps_max) {
       if (auto output = evaluate(state, job, context); output && &job == &batch.front()) {
         context.tried = &job;

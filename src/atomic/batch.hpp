@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <list>
 
 #include "atomic/operations.hpp"
@@ -34,7 +35,8 @@ struct Job {
   bool subscribes{};
   std::size_t bytes{};
   std::uint64_t fingerprint{};
-  std::uint32_t proposals{};  ///< that contain it and may be stored somewhere
+  std::array<std::uint64_t, 2> adjacent_fingerprints{};  ///< see Operation::adjacent_ids_ms
+  std::uint32_t proposals{};                             ///< that contain it and may be stored somewhere
 
   // Set by run_batch().
   Result<wire::AtomicResult> result{};  ///< an error is final; a result holds if the state is chosen

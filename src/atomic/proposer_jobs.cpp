@@ -21,6 +21,13 @@ constexpr Duration backlog_timeout = 300ms;
 
 bool is_of_sweep(Purpose purpose) { return purpose == Purpose::sweep || purpose == Purpose::expiry; }
 
+std::array<std::uint64_t, 2> adjacent_fingerprints(Operation operation, Token key) {
+  --operation.request_id;
+  const std::uint64_t earlier = fingerprint_of(operation, key);
+  operation.request_id += 2;
+  return {earlier, fingerprint_of(operation, key)};
+}
+
 }  // namespace
 
 Duration hedge_delay(Duration expected) { return 10ms + std::min<Duration>(4 * expected, 500ms); }
@@ -47,6 +54,7 @@ void Proposer::submit(const ring::Key& key, Job&& job, Step& step) {
   if (Operation& operation = job.operation; is_write(operation)) {
     // 0.4.0 forwards writes without an id. They need a receipt too, since a rival may complete their proposal.
     job.fingerprint = operation.request_id != 0 ? fingerprint_of(operation, key.token) : random_.nonzero();
+    if (operation.adjacent_ids_ms != 0) job.adjacent_fingerprints = adjacent_fingerprints(operation, key.token);
     if (operation.kind == Operation::Kind::remove || operation.expires != 0) operation.ttl_ms = 0;
     if (!operation.ttl_ms) operation.ttl_ms = step.view.ring.policy().defaults_of(key.bucket()).ttl_ms;
   } else if (operation.has_program()) {

@@ -243,6 +243,7 @@ enum class Bug : std::uint8_t {
   copy_site_writes,
   late_copy_applied,
   expired_while_suspended,
+  extension_ignored,
   copy_expires_itself,
   receipts_not_copied,
   copy_keeps_extras,

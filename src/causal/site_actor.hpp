@@ -6,8 +6,8 @@
 #include "base/ids.hpp"
 #include "causal/seen.hpp"
 
-/// A linked site must recognise its own dots when they come back, even if it has lost all trace of their actor. Its
-/// actors therefore consist of 40 random bits, and 24 bits of a hash of those and the cluster's id.
+/// A linked site must recognise its own dots when they come back, even if it has lost all trace of their actor. A
+/// cluster's actors therefore consist of 40 random bits, and 24 bits of a hash of those and the cluster's id.
 namespace starling::causal {
 
 /// Returns the site's actor that has the upper bits of `random`.
@@ -17,7 +17,8 @@ inline ActorId actor_of_site(ClusterId site, std::uint64_t random) {
   return ActorId{upper | hash_words(site.value, upper) >> (64 - tag_bits)};
 }
 
-/// Returns whether the site has drawn the actor while it was linked. A zero `site` has no actors.
+/// Returns whether the site has drawn the actor. Before release 0.7.0, that shows only if it was linked at the time. A
+/// zero `site` has no actors.
 inline bool is_of_site(ActorId actor, ClusterId site) { return site && actor == actor_of_site(site, actor.value); }
 
 inline Seen dots_of_site(const Seen& dots, ClusterId site) {

@@ -27,11 +27,6 @@ bool any_target(const Sibling& touch, Predicate predicate) {
   return false;
 }
 
-bool touches(const Sibling& sibling, Dot value) {
-  return is_touch(sibling) &&
-         (planted(Bug::touch_hits_other_values) || any_target(sibling, [&](Dot target) { return target == value; }));
-}
-
 std::uint64_t later_deadline(std::uint64_t a, std::uint64_t b) { return a == 0 || b == 0 ? 0 : std::max(a, b); }
 
 /// The latest deadline of a value's touch records. Superseded ones count only if there is no other.
@@ -47,12 +42,6 @@ struct Touches {
   }
   std::uint64_t deadline_or(std::uint64_t written) const { return current.value_or(superseded.value_or(written)); }
 };
-
-/// Tombstones never compete: reaping one would uncover its losers.
-bool competes(const Sibling& sibling, bool latest_bucket) {
-  if (sibling.tombstone) return planted(Bug::delete_beats_overwrite);
-  return (sibling.flags & overwrite_flag) != 0 || (latest_bucket && (sibling.flags & (keep_flag | touch_flag)) == 0);
-}
 
 bool is_later(const Sibling& a, const Sibling& b) { return std::tie(a.hlc, a.dot) > std::tie(b.hlc, b.dot); }
 
@@ -91,6 +80,17 @@ void remove_siblings(Object& object, Predicate predicate) {
 }
 
 }  // namespace
+
+bool touches(const Sibling& sibling, Dot value) {
+  return is_touch(sibling) &&
+         (planted(Bug::touch_hits_other_values) || any_target(sibling, [&](Dot target) { return target == value; }));
+}
+
+/// Tombstones never compete: reaping one would uncover its losers.
+bool competes(const Sibling& sibling, bool latest_bucket) {
+  if (sibling.tombstone) return planted(Bug::delete_beats_overwrite);
+  return (sibling.flags & overwrite_flag) != 0 || (latest_bucket && (sibling.flags & (keep_flag | touch_flag)) == 0);
+}
 
 std::uint64_t deadline_of(const Object& object, const Sibling& value) {
   Touches touched;
@@ -145,12 +145,27 @@ std::uint64_t next_expiry(const Object& object) {
 }
 
 bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket) {
+  return remove_expired(
+      filled, [now](const Sibling&) { return now; }, latest_bucket);
+}
+
+bool remove_expired(Object& filled, const std::function<std::uint64_t(const Sibling&)>& now, bool latest_bucket) {
   const std::size_t before = filled.siblings.size();
   const Sibling* winner = Contest(filled, latest_bucket).winner();
+  const auto are_attempts = [](const Sibling& x, const Sibling& y) {
+    return x.dot == y.dot || (names_single_write(x.request) && x.request == y.request);
+  };
+  const auto is_due = [&](const Sibling& value) {
+    const bool wins = winner != nullptr && are_attempts(value, *winner);
+    return std::ranges::all_of(filled.siblings, [&](const Sibling& other) {
+      const bool is_tied = is_value(other) && (are_attempts(value, other) || (wins && competes(other, latest_bucket)));
+      return !is_tied || has_expired(filled, value, now(other));
+    });
+  };
   // Removal must not change what a reader sees, so the values that an expired winner hides go with it.
-  const bool losers_go = winner != nullptr && has_expired(filled, *winner, now) && !planted(Bug::loser_uncovered);
+  const bool losers_go = winner != nullptr && is_value(*winner) && is_due(*winner) && !planted(Bug::loser_uncovered);
   remove_siblings(filled, [&](const Sibling& sibling) {
-    return is_value(sibling) && (has_expired(filled, sibling, now) || (losers_go && competes(sibling, latest_bucket)));
+    return is_value(sibling) && (is_due(sibling) || (losers_go && competes(sibling, latest_bucket)));
   });
   if (planted(Bug::expiry_covers_siblings) && filled.siblings.size() != before) filled.siblings.clear();
   remove_obsolete_touches(filled);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -25,6 +26,8 @@ inline constexpr std::uint32_t touch_flag = 1U << 2;
 inline bool reads_first(std::uint32_t flags) { return (flags & (overwrite_flag | touch_flag)) != 0; }
 inline bool is_touch(const Sibling& sibling) { return (sibling.flags & touch_flag) != 0; }
 inline bool is_value(const Sibling& sibling) { return !sibling.tombstone && !is_touch(sibling); }
+/// Returns whether the sibling is a touch record that lists the value.
+bool touches(const Sibling& sibling, Dot value);
 
 /// Returns a value's deadline. The longest life wins among concurrent touches, and the shortest among the attempts of
 /// one write, so that a late attempt does not extend it.
@@ -32,6 +35,8 @@ std::uint64_t deadline_of(const Object& object, const Sibling& value);
 bool has_expired(const Object& object, const Sibling& value, std::uint64_t now);
 /// Returns whether a concurrent overwrite hides the value, or it is a hidden attempt (attempts.hpp).
 bool has_lost(const Object& object, const Sibling& value, bool latest_bucket);
+/// Returns whether the sibling is among those of which readers see only the latest.
+bool competes(const Sibling& sibling, bool latest_bucket);
 
 struct Visible {
   std::size_t index{};  ///< in Object::siblings
@@ -45,6 +50,9 @@ std::uint64_t next_expiry(const Object& object);
 /// Removes expired values, the losers of an expired winner, and touch records whose values are gone. The context still
 /// covers them, so a join removes exactly these from other replicas. Returns whether it removed any.
 bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket);
+/// Does the same with a time for each value. Values that can only go together take the earliest of their times: the
+/// attempts of one write, and a winner with its losers.
+bool remove_expired(Object& filled, const std::function<std::uint64_t(const Sibling&)>& now, bool latest_bucket);
 
 /// Returns the content of a touch record for all values that have not expired.
 Bytes touch_targets(const Object& object, std::uint64_t now);

@@ -155,7 +155,7 @@ void Coordinator::on_client(port::ClientToken client, port::TouchRequest request
   state_->requests.start(std::move(touch), bytes, *deadline, view, out);
 }
 
-void Coordinator::remove_expired(ring::Key key, std::uint64_t deadline_max, const View& view, port::Outbox& out) {
+void Coordinator::remove_expired(ring::Key key, ExpiryBound bound, const View& view, port::Outbox& out) {
   const auto partition = view.ring.partition_of(key.token);
   Write write{.key = std::move(key),
               .partition = partition,
@@ -164,7 +164,8 @@ void Coordinator::remove_expired(ring::Key key, std::uint64_t deadline_max, cons
               .hlc = HybridClock::bounded(0, view.time)};
   const auto r = level_before_expiry(write, view, state_->self);
   ++state_->removals.in_flight;
-  InformedWrite removal(&state_->removals, Expiry{deadline_max}, r, std::move(write));
+  const Expiry expiry{bound(view, write.key, nullptr, nullptr), bound};
+  InformedWrite removal(&state_->removals, expiry, r, std::move(write));
   state_->requests.start(std::move(removal), 0, view.now + state_->config.timeout, view, out);
 }
 

@@ -48,9 +48,12 @@ class Coordinator {
   void on_client(port::ClientToken client, port::RewindRequest request, WallTime wall, const View& view,
                  port::Outbox& out);
 
+  /// Returns the latest deadline up to which a key's values may be removed. It is asked before the read, without the
+  /// row, and after it for each value.
+  using ExpiryBound = std::uint64_t (*)(const View&, const ring::Key&, const causal::Object* row,
+                                        const causal::Sibling* value);
   /// Replaces the key's expired values with a tombstone. A failure is left to the next sweep.
-  /// Values with a deadline after `deadline_max` stay.
-  void remove_expired(ring::Key key, std::uint64_t deadline_max, const View& view, port::Outbox& out);
+  void remove_expired(ring::Key key, ExpiryBound bound, const View& view, port::Outbox& out);
   const Removals& removals() const;
 
   /// A client's write from a node that is no replica of its key. One under another version

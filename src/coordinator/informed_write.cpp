@@ -219,7 +219,10 @@ Progress InformedWrite::decide(Touch, const causal::Object& current, Step& step)
 }
 
 Progress InformedWrite::decide(Expiry expiry, causal::Object& current, Step& step) {
-  const std::uint64_t due = std::min(step.view.time.ago(expiry_grace_ms), expiry.deadline_max);
+  const auto due = [&](const causal::Sibling& value) {
+    return std::min({step.view.time.ago(expiry_grace_ms), expiry.deadline_max,
+                     expiry.bound(step.view, write_.key, &current, &value)});
+  };
   const bool changes = causal::remove_expired(current, due, defaults_for(write_.key, step.view).replace);
   std::erase_if(current.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
   write_.base = causal::encode(current);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/ensure.hpp"
+#include "coordinator/coordinator.hpp"
 #include "coordinator/read.hpp"
 #include "coordinator/write.hpp"
 
@@ -30,6 +31,7 @@ struct Touch {};
 /// Replaces the expired values with a tombstone, and leaves their siblings.
 struct Expiry {
   std::uint64_t deadline_max{};  ///< a linked site may still extend later ones
+  Coordinator::ExpiryBound bound{};
 };
 /// Waits for the cluster's time. Only a retry reads, to find its earlier attempts.
 struct PlainPut {};

@@ -4,8 +4,6 @@
 
 #include "atomic/sweeper.hpp"
 #include "base/planted.hpp"
-#include "causal/visibility.hpp"
-#include "coordinator/config.hpp"
 #include "coordinator/hybrid_clock.hpp"
 #include "expiry/delivery_bound.hpp"
 
@@ -17,9 +15,7 @@ constexpr std::size_t rewritten_row_bytes_max = 2048;
 
 /// Returns the tombstone for a plain key, unless some sibling stays alive.
 std::optional<causal::Sibling> tombstone_for(storage::ExpiredRow& row, const port::View& view) {
-  const std::uint64_t due =
-      std::min(view.time.ago(coordinator::expiry_grace_ms), delivery_bound(view, row.key, &row.object));
-  causal::remove_expired(row.object, due, coordinator::defaults_for(row.key, view).replace);
+  remove_due(view, row.key, row.object);
   if (row.object.live()) return std::nullopt;
   return causal::Sibling{.tombstone = true, .hlc = coordinator::HybridClock::bounded(0, view.time)};
 }

@@ -12,34 +12,86 @@ namespace starling::expiry {
 
 namespace {
 
-/// Returns whether the site may have received a value of the row.
-bool may_have(ClusterId site, const causal::Object* row, const port::View& view) {
-  const std::uint64_t closed_ms = view.sites->closed_ms(site);
-  if (row == nullptr || closed_ms == UINT64_MAX) return true;
-  return std::ranges::any_of(row->siblings, [&](const causal::Sibling& sibling) {
-    // The time of a value that the site has written itself is by another clock.
-    const auto has_written = [&](const ring::Link& link) {
-      return link.cluster != site && causal::is_of_site(sibling.dot.actor, link.cluster);
-    };
-    const bool is_from_others = causal::is_of_site(sibling.dot.actor, view.ring.cluster()) ||
-                                std::ranges::any_of(view.ring.policy().sites.links, has_written);
-    return causal::is_value(sibling) && (!is_from_others || sibling.hlc >> 16 <= closed_ms);
+/// One value of a row that has been read.
+struct Value {
+  const ring::Key& key;
+  const causal::Object& row;
+  const causal::Sibling& sibling;
+};
+
+/// Returns whether the site may have received the value, or any value without one.
+bool may_have(ClusterId site, PartitionId partition, const Value* value, const port::View& view) {
+  const port::SiteProgress::Closing* closing = view.sites->closing(site, partition);
+  if (value == nullptr || closing == nullptr) return true;
+  const causal::Sibling& sibling = value->sibling;
+  // The time of a value that the site has written itself is by another clock.
+  const auto has_written = [&](const ring::Link& link) {
+    return link.cluster != site && causal::is_of_site(sibling.dot.actor, link.cluster);
+  };
+  const bool is_from_others = causal::is_of_site(sibling.dot.actor, view.ring.cluster()) ||
+                              std::ranges::any_of(view.ring.policy().sites.links, has_written);
+  return !is_from_others || sibling.hlc >> 16 <= closing->time_ms || closing->dots.at(partition).covers(sibling.dot);
+}
+
+bool is_extended(const wire::Extensions& extensions, const Value& value, WallTime now) {
+  if (!extensions.touches.empty() && value.row.context.covers(extensions.touches)) return false;
+  const causal::Sibling& one = value.sibling;
+  return causal::has_expired(value.row, one, now.unix_ms) &&
+         (std::ranges::binary_search(extensions.values, wire::value_hash(value.key.bytes, one.dot)) ||
+          one.hlc >> 16 <= extensions.written_ms || extensions.dots.covers(one.dot) ||
+          (extensions.own_values && causal::is_of_site(one.dot.actor, extensions.site)));
+}
+
+/// Returns up to when the consumer has accounted for the touches that no link brings.
+std::uint64_t reported_ms(const port::View& view, const ring::Consumer& consumer, PartitionId partition,
+                          const Value* value) {
+  const ring::Sites& sites = view.ring.policy().sites;
+  const bool is_source = sites.find_link(consumer.cluster) != nullptr;
+  const wire::Confirmation* confirmed = view.sites->confirmation(consumer.name, partition);
+  if (confirmed == nullptr) return is_source && consumer.suspended ? UINT64_MAX : 0;
+  if (!is_source && confirmed->extensions.empty() && sites.homes.others.site == consumer.cluster) return 0;
+  std::uint64_t reported = is_source ? UINT64_MAX : view.sites->contact_ms(consumer.name, partition);
+  for (const wire::Extensions& some : confirmed->extensions) {
+    if (some.site == view.ring.cluster() || sites.find_link(some.site) != nullptr) continue;
+    if (value != nullptr && is_extended(some, *value, view.time.earliest) && !planted(Bug::extension_ignored)) return 0;
+    reported = std::min(reported, some.known_ms);
+  }
+  return reported;
+}
+
+/// Returns whether this site's writes reach the other one, which then accounts for its touches.
+bool is_downstream(ClusterId site, const port::View& view, PartitionId partition) {
+  return std::ranges::any_of(view.ring.policy().sites.consumers, [&](const ring::Consumer& consumer) {
+    const wire::Confirmation* confirmed = view.sites->confirmation(consumer.name, partition);
+    return consumer.cluster == site ||
+           (confirmed != nullptr && std::ranges::count(confirmed->extensions, site, &wire::Extensions::site) > 0);
   });
 }
 
-std::uint64_t bound_for(const port::View& view, PartitionId partition, const causal::Object* row) {
+/// Returns up to when the touches of a value have arrived from the sites that are only upstream, and have no link here.
+std::uint64_t relayed_ms(const Value& value, const port::View& view, PartitionId partition) {
+  const ring::Sites& sites = view.ring.policy().sites;
+  if (sites.links.empty()) return UINT64_MAX;
+  auto upstream = view.sites->deliveries(view.ring, partition);
+  std::erase_if(upstream, [&](const auto& one) { return is_downstream(one.site, view, partition); });
+  const auto has_written = [&](const auto& one) { return causal::is_of_site(value.sibling.dot.actor, one.site); };
+  std::uint64_t relayed = UINT64_MAX;
+  if (std::ranges::none_of(upstream, has_written)) return relayed;
+  for (const wire::Delivery& one : upstream)
+    if (sites.find_link(one.site) == nullptr) relayed = std::min(relayed, one.time_ms);
+  return relayed;
+}
+
+std::uint64_t bound_for(const port::View& view, PartitionId partition, const Value* value) {
   const ring::Sites& sites = view.ring.policy().sites;
   if (view.sites == nullptr || planted(Bug::expired_before_delivered)) return UINT64_MAX;
-  std::uint64_t delivered = UINT64_MAX;
+  std::uint64_t delivered = value != nullptr ? relayed_ms(*value, view, partition) : UINT64_MAX;
   for (const ring::Link& link : sites.links)
-    if (may_have(link.cluster, row, view) && !(link.suspended && planted(Bug::expired_while_suspended)))
+    if (may_have(link.cluster, partition, value, view) && !(link.suspended && planted(Bug::expired_while_suspended)))
       delivered = std::min(delivered, view.sites->delivered_ms(link.cluster, partition));
-  for (const ring::Consumer& consumer : sites.consumers) {
-    if (!consumer.is_site() || sites.find_link(consumer.cluster) != nullptr || !may_have(consumer.cluster, row, view))
-      continue;
-    const bool has_taken_over = sites.homes.others.site == consumer.cluster;
-    delivered = std::min(delivered, has_taken_over ? 0 : view.sites->contact_ms(consumer.name, partition));
-  }
+  for (const ring::Consumer& consumer : sites.consumers)
+    if (consumer.is_site() && may_have(consumer.cluster, partition, value, view))
+      delivered = std::min(delivered, reported_ms(view, consumer, partition, value));
   return delivered == UINT64_MAX ? delivered : delivered - std::min(delivered, coordinator::expiry_grace_ms);
 }
 
@@ -49,8 +101,20 @@ std::uint64_t delivery_bound(const port::View& view, PartitionId partition) {
   return bound_for(view, partition, nullptr);
 }
 
-std::uint64_t delivery_bound(const port::View& view, const ring::Key& key, const causal::Object* row) {
-  return ring::holds_plain_values(key.kind) ? bound_for(view, view.ring.partition_of(key.token), row) : UINT64_MAX;
+std::uint64_t delivery_bound(const port::View& view, const ring::Key& key, const causal::Object* row,
+                             const causal::Sibling* sibling) {
+  if (!ring::holds_plain_values(key.kind)) return UINT64_MAX;
+  const PartitionId partition = view.ring.partition_of(key.token);
+  if (row == nullptr) return bound_for(view, partition, nullptr);
+  const Value value{key, *row, *sibling};
+  return bound_for(view, partition, &value);
+}
+
+bool remove_due(const port::View& view, const ring::Key& key, causal::Object& row) {
+  const auto due = [&](const causal::Sibling& value) {
+    return std::min(view.time.ago(coordinator::expiry_grace_ms), delivery_bound(view, key, &row, &value));
+  };
+  return causal::remove_expired(row, due, coordinator::defaults_for(key, view).replace);
 }
 
 }  // namespace starling::expiry

@@ -27,8 +27,12 @@ constexpr Duration help_period_max = 1min;
 constexpr std::uint64_t link_wait_ms = 10'000;
 
 bool waits_for_link(const storage::ExpiredRow& row, const port::View& view) {
-  if (!ring::is_register(row.key.kind))
-    return causal::next_expiry(row.object) > delivery_bound(view, row.key, &row.object);
+  if (!ring::is_register(row.key.kind)) {
+    const ring::Sites& sites = view.ring.policy().sites;
+    if (sites.links.empty() && std::ranges::none_of(sites.consumers, &ring::Consumer::is_site)) return false;
+    causal::Object remaining = row.object;
+    return !remove_due(view, row.key, remaining);
+  }
   if (!atomic::is_copy(row.key, view.ring)) return false;
   const auto state = atomic::top_of(row.object);
   return state && state->value;
@@ -62,7 +66,7 @@ std::vector<storage::FindExpired::Partition> partitions_to_sweep(const port::Vie
 void Sweep::remove_singly(const ring::Key& key, const port::View& view, port::Outbox& out) {
   if (!reaches_majority_of(key, view)) return;
   if (ring::is_register(key.kind)) return atomic_.sweep(key, view, out);
-  coordinator_.remove_expired(key, delivery_bound(view, key), view, out);
+  coordinator_.remove_expired(key, delivery_bound, view, out);
 }
 
 bool Sweep::removes_singly() const { return coordinator_.removals().in_flight > 0 || atomic_.sweeps() > 0; }

@@ -79,6 +79,7 @@ class IdempotentOperation final : public Task::State {
     Options options = attempt.options();
     if (auto* atomic = std::get_if<op::Atomic>(&operation_.action)) {
       atomic->operation.request_id = options.request_id;
+      atomic->operation.adjacent_ids_ms = options.adjacent_ids_ms;
       atomic->operation.retry_age_ms = options.retry_age_ms;
     } else if (auto* commit = std::get_if<op::UploadCommit>(&operation_.action)) {
       if (!attempt.upload().empty())

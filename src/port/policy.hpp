@@ -24,6 +24,7 @@ struct PolicyReply {
   Epoch epoch;                         ///< of a ring that has the change
   bool changed{};                      ///< false if the policy already had it
   std::vector<std::string> unaware{};  ///< names of the members that have not confirmed it
+  std::vector<std::string> warnings{};
 };
 
 /// Lists the users in this node's ring, and asks the members when each token was last used.

@@ -16,13 +16,23 @@ namespace starling::port {
 /// garbage waits for whatever is unknown.
 class SiteProgress {
  public:
-  void confirm(const std::string& consumer, wire::Confirmation confirmation, std::uint64_t now_ms);
-  /// Records that this site has all writes that were done at `source` by `time_ms`.
-  void deliver(ClusterId source, PartitionId partition, std::uint64_t time_ms);
-  /// Records which sites may pull from `source` at present.
-  void set_served(ClusterId source, std::vector<ClusterId> sites);
+  /// Bounds the writes that a closed site may have got from this one, also by way of others. A write is later only if
+  /// both parts say so, because its time may come from a wrong clock, and a replica may have missed its dot.
+  struct Closing {
+    std::uint64_t time_ms{};
+    std::map<PartitionId, causal::VersionVector> dots{};  ///< of this node's replicas, from after that time
+  };
+
+  void confirm(const std::string& consumer, wire::Confirmation confirmation, Instant now, std::uint64_t now_ms);
+  /// Records that this site has all writes that were done at `source` by `time_ms`, and so those of `upstream`.
+  void deliver(ClusterId source, PartitionId partition, std::uint64_t time_ms, std::vector<wire::Delivery> upstream);
+  void set_neighbours(ClusterId source, wire::Neighbours neighbours);
   /// Notes which sites can get no further writes. Call it about once a second.
   void poll(const ring::Sites& sites, WallTime now);
+  /// Returns those of the partitions for which a closing up to `time_ms` has no dots yet.
+  std::vector<PartitionId> without_closing_dots(std::vector<PartitionId> partitions, std::uint64_t time_ms) const;
+  /// Takes the dots that a replica had after `time_ms`.
+  void add_closing_dots(PartitionId partition, const causal::Seen& seen, std::uint64_t time_ms);
   /// Forgets the consumers, links and partitions that `self` no longer has.
   void on_ring(const ring::Ring& ring, NodeId self);
 
@@ -30,15 +40,19 @@ class SiteProgress {
   const wire::Confirmation* confirmation(const std::string& consumer, PartitionId partition) const;
   /// Returns the time of deliver(), or 0.
   std::uint64_t delivered_ms(ClusterId source, PartitionId partition) const;
+  /// Returns how far the writes of the upstream sites have come, each by its fastest way.
+  std::vector<wire::Delivery> deliveries(const ring::Ring& ring, PartitionId partition) const;
 
   /// Returns the confirmed dots of each consumer that is not suspended. An unknown one has confirmed none.
   std::vector<causal::Seen> witnesses(const ring::Ring& ring, PartitionId partition) const;
-  /// Returns the time of the consumer's last confirmation, or 0.
-  std::uint64_t heard_ms(const std::string& consumer, PartitionId partition) const;
+  /// Returns when the consumer's last confirmation came.
+  std::optional<Instant> heard_at(const std::string& consumer, PartitionId partition) const;
   /// Returns the time up to which the consumer has been in steady contact, and so has told its homes, or 0.
   std::uint64_t contact_ms(const std::string& consumer, PartitionId partition) const;
-  /// Returns a time since which the site has got no write from this one, also by way of others, or UINT64_MAX.
-  std::uint64_t closed_ms(ClusterId site) const;
+  /// Returns null unless the site is closed, and the partition's dots are known.
+  const Closing* closing(ClusterId site, PartitionId partition) const;
+  /// Returns those of this site.
+  wire::Neighbours neighbours(const ring::Ring& ring) const;
   /// Returns whether this process has ever seen the consumer suspended.
   bool was_suspended(ClusterId consumer) const { return once_suspended_.contains(consumer); }
 
@@ -50,17 +64,22 @@ class SiteProgress {
     causal::Seen copied{};
     causal::Seen copying{};
     std::uint64_t copying_since_ms{};
+    Instant heard_at{};
     std::uint64_t heard_ms{};
     std::uint64_t heard_since_ms{};  ///< without a long gap
     std::uint64_t contact_ms{};
+  };
+  struct Delivered {
+    std::uint64_t time_ms{};
+    std::vector<wire::Delivery> upstream;
   };
 
   bool is_closed(const ring::Sites& sites, ClusterId site) const;
 
   std::map<std::pair<std::string, PartitionId>, Confirmed> confirmations_;
-  std::map<std::pair<ClusterId, PartitionId>, std::uint64_t> delivered_ms_;
-  std::map<ClusterId, std::vector<ClusterId>> served_;
-  std::map<ClusterId, std::uint64_t> closed_ms_;
+  std::map<std::pair<ClusterId, PartitionId>, Delivered> delivered_;
+  std::map<ClusterId, wire::Neighbours> neighbours_;  ///< by source
+  std::map<ClusterId, Closing> closings_;
   std::set<ClusterId> once_suspended_;
 };
 

@@ -46,8 +46,9 @@ Result<> set_homes(Sites& sites, const SitesChange& change, ClusterId self) {
   const bool was_home = is_deposed(sites.homes, *homes, self);
   const std::uint64_t failovers = homes->failovers() - sites.homes.failovers();
   // The time of the last of several failovers says nothing about the first.
-  if (change.failover && sites.homes.is_shared() && (was_home || failovers > 0))
-    sites.failover = {failovers > 1 ? 0 : change.failover->crossed_ms, change.failover->noticed_ms, was_home};
+  if (const auto& next = change.failover; next && sites.homes.is_shared() && (was_home || failovers > 0))
+    sites.failover = {failovers > 1 ? 0 : next->crossed_ms, next->noticed_ms,
+                      was_home ? std::max(next->crossed_ms, sites.failover.crossed_ms) : 0};
   sites.homes = *std::move(homes);
   return {};
 }

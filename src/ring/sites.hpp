@@ -52,7 +52,8 @@ struct Consumer {
 struct Failover {
   std::uint64_t crossed_ms{};  ///< the new home had all earlier writes of the former one; 0: unknown
   std::uint64_t noticed_ms{};  ///< this site had heard of it by then; 0 at the new home
-  bool was_home{};             ///< this site has lost a home by it
+  /// If this site has lost a home by it: the site has had every key that the new home has from before this time.
+  std::uint64_t held_ms{};
 
   friend bool operator==(const Failover&, const Failover&) = default;
 };
@@ -107,7 +108,7 @@ struct SitesChange {
   std::vector<std::string> members{};
   std::string user{};
   HomesChange homes{};
-  std::optional<Failover> failover{};  ///< only its times
+  std::optional<Failover> failover{};  ///< without `held_ms`
 };
 
 /// Returns the changed sites of the cluster `self`. It becomes the home of all buckets when its last other site is

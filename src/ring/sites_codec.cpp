@@ -54,7 +54,7 @@ Bytes encode(const Sites& sites) {
   if (sites.failover != Failover()) {
     out.varint(sites.failover.crossed_ms);
     out.varint(sites.failover.noticed_ms);
-    out.byte(sites.failover.was_home ? 1 : 0);
+    out.varint(sites.failover.held_ms);
   }
   return std::move(out).take();
 }
@@ -77,7 +77,7 @@ Result<Sites> decode_sites(BytesView bytes) {
     consumer.user = in.sized_bytes();
   }
   const auto homes = decode_homes(in.sized_bytes());
-  if (!in.rest().empty()) sites.failover = {in.varint(), in.varint(), in.byte() != 0};
+  if (!in.rest().empty()) sites.failover = {in.varint(), in.varint(), in.varint()};
   if (homes) sites.homes = *homes;
   if (!homes || !in.finished() || encode(sites) != bytes) return fail(ErrorCode::malformed, "malformed sites");
   return sites;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/backoff.hpp"
 #include "base/hash.hpp"
 #include "sites/homes/discards.hpp"
 #include "sites/homes/exchange.hpp"
@@ -53,10 +54,15 @@ void Maintenance::undo_move() {
 void Maintenance::close_consumers() {
   const ring::Policy& policy = runner_.ring().policy();
   for (const ring::Consumer& consumer : policy.sites.consumers) {
+    if (!consumer.suspended) closings_.erase(consumer.name);
     if (!consumer.is_site() || !consumer.suspended || !consumer.is_served() ||
         !policy.allows(ring::Feature::site_records))
       continue;
-    if (!is_stuck(consumer.name, local_.progress().heard_ms(consumer.name, watched_partition), silence_max)) continue;
+    const Instant heard_at = local_.progress().heard_at(consumer.name, watched_partition).value_or(Instant());
+    // A site that is partly down opens itself again each time, and both steps take a ring.
+    std::uint32_t& closings = closings_[consumer.name];
+    if (!is_stuck(consumer.name, (heard_at - Instant()) / 1ms, backoff(silence_max, 1h, closings))) continue;
+    ++closings;
     const auto change = ring::policy_change({.kind = ring::SitesChange::Kind::close, .name = consumer.name});
     runner_.request<port::PolicyReply>(port::PolicyRequest{change}, [](const auto&) {});
   }

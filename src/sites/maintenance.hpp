@@ -37,6 +37,7 @@ class Maintenance {
   LocalSite& local_;
   Runner& runner_;
   std::map<std::string, Unchanged> watched_, watched_before_;  ///< in this poll and the last
+  std::map<std::string, std::uint32_t> closings_;              ///< of each consumer, during its present suspension
   Instant next_search_;
   bool is_searching_{};
   bool has_discarded_{};

@@ -34,7 +34,8 @@ void describe_site(LocalSite& local, ClusterId sink, bool with_seen, const OnHel
                                    .partitions = view.ring.partitions(),
                                    .consumer = consumer != nullptr ? consumer->name : std::string(),
                                    .members = client_addresses(*known, view.ring),
-                                   .buckets = bucket_rules_of(view.ring.policy())};
+                                   .buckets = bucket_rules_of(view.ring.policy()),
+                                   .neighbours = local.progress().neighbours(view.ring)};
         if (!with_seen) return then(std::move(reply));
         survey_all(local, [reply, then](Result<std::vector<wire::PartitionDots>> seen) mutable {
           if (!seen) return then(std::unexpected(seen.error()));

@@ -58,6 +58,9 @@ struct AtomicOperation {
   Bytes receipts{};       ///< put: those of a backup, to be added to the key's. copy: those of its home
   ValueType type{};       ///< put
   std::uint64_t home{};   ///< copy: ring::Home::stamp() of its source. It never goes to another node
+  /// If not 0, a former home may have given this write the request id before or after its own. A receipt for one of
+  /// those counts for so long.
+  std::uint64_t adjacent_ids_ms{};
 
   bool removes() const { return kind == Kind::remove || (kind == Kind::copy && version_min == 0); }
   bool may_write() const { return kind != Kind::get && kind != Kind::query && kind != Kind::prepare; }

@@ -84,10 +84,11 @@ struct LinkDelivered {
   struct Partition {
     PartitionId partition;
     std::uint64_t time_ms{};
+    std::vector<Delivery> upstream{};  ///< of the source's sources, and theirs
   };
   ClusterId source;
   std::vector<Partition> partitions;
-  std::optional<std::vector<ClusterId>> served{};  ///< of the last SiteCheckpointReply
+  std::optional<Neighbours> neighbours{};  ///< of the last SiteCheckpointReply
 };
 
 /// Is answered once the node's write stamp differs, or after `wait`.

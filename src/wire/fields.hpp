@@ -305,7 +305,7 @@ auto fields(Of<LeftoverReply> auto& m) { return std::tie(m.request, m.error, m.c
 auto fields(Of<AtomicOperation> auto& m) {
   return list(m.kind, m.value, m.addend, m.if_version, m.ttl_ms, m.keep_ttl, m.version_min, m.request_id, m.expires,
               m.retry_age_ms, since(5, m.session), since(5, m.sequence), since(5, m.queue_ms), since(5, m.if_value),
-              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type));
+              since(5, m.wants_receipts), since(5, m.receipts), since(5, m.type), since(7, m.adjacent_ids_ms));
 }
 auto fields(Of<AtomicResult> auto& m) {
   return list(m.applied, m.version, m.value, m.ttl_ms, m.expires, m.now_ms, since(5, m.receipts), since(5, m.type),

@@ -31,7 +31,8 @@ struct SiteHomes {
 
 struct AtomicBucketsReply {
   std::vector<Bytes> buckets;
-  std::vector<Bytes> with_items{};  ///< those among them that have atomic items; only a member tells
+  std::vector<Bytes> with_items{};    ///< those among them that have atomic items; only a member tells
+  std::vector<ClusterId> uncopied{};  ///< for another site: the homes from which this one does not pull
 };
 /// Asks another site, or a member for its own storage, which buckets have atomic keys or items.
 struct AtomicBuckets {
@@ -40,10 +41,12 @@ struct AtomicBuckets {
 
 /// The copies of a partition have every write that was done at their home by this time, or before this ring.
 struct Copied {
-  PartitionId partition;
+  PartitionId partition{};
   std::uint64_t time_ms{};  ///< 0: unknown
   Epoch epoch{};
   std::uint64_t version_max{};  ///< none of these writes has a higher version, even if its key is deleted
+  std::uint64_t age_ms{};       ///< of `time_ms`, by the member's monotonic clock; 0: unknown
+  std::int64_t skew_ms{};       ///< at its last contact, as in LinkReport
 };
 struct CopyProgressReply {
   std::vector<Copied> partitions;

@@ -27,6 +27,7 @@ struct SiteHelloReply {
   std::vector<std::string> members{};  ///< some members' client addresses, sorted; empty while one is unknown
   std::vector<BucketRules> buckets{};  ///< ascending
   std::vector<PartitionDots> seen{};   ///< only for `inspect`: of every partition
+  std::optional<Neighbours> neighbours{};
 };
 /// Asks who the other site is. The caller need not be its consumer.
 struct SiteHello {
@@ -50,7 +51,8 @@ struct WriteDigest {
   ActorId actor;
   std::uint64_t n{};
   std::uint64_t hlc{};
-  bool hidden{};  ///< it has expired, or lost to an overwrite
+  bool hidden{};   ///< it has expired, or lost to an overwrite
+  bool is_kept{};  ///< it neither beats an overwrite, nor loses to one
   friend bool operator==(const WriteDigest&, const WriteDigest&) = default;
 };
 /// A client's key or item that has a value, as a majority of its replicas shows it.

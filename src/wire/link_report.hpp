@@ -8,6 +8,9 @@
 
 namespace starling::wire {
 
+/// With more skew, the status warns, and the site that is ahead takes a home only by force: leases would end early.
+inline constexpr std::int64_t site_skew_ms_max = 1000;
+
 /// The progress of one link or consumer in the partitions that one node reports on: those of which it is the first
 /// reachable, complete replica. Over all nodes, take the highest lag and add up the other numbers.
 struct LinkReport {

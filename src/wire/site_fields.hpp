@@ -19,13 +19,19 @@ constexpr MessageKind kind(Type<SiteReadReply>) { return {1, "site_read_reply"};
 auto fields(Of<SiteReadReply> auto& m) { return std::tie(m.pages, m.postponed); }
 constexpr MessageKind kind(Type<SiteRead>) { return {0, "site_read"}; }
 auto fields(Of<SiteRead> auto& m) { return std::tie(m.partitions, m.bytes_max, m.wait, m.direct); }
-auto fields(Of<PartitionDots> auto& m) { return std::tie(m.partition, m.seen); }
+auto fields(Of<Delivery> auto& m) { return std::tie(m.site, m.time_ms); }
+auto fields(Of<PartitionDots> auto& m) { return list(m.partition, m.seen, since(2, m.upstream)); }
 auto fields(Of<Moment> auto& m) { return std::tie(m.boot, m.ms); }
-auto fields(Of<Confirmation> auto& m) {
-  return std::tie(m.partition, m.seen, m.delivered_ms, m.bytes_left, m.delivered_at);
+auto fields(Of<Extensions> auto& m) {
+  return std::tie(m.site, m.known_ms, m.touches, m.values, m.written_ms, m.dots, m.own_values, m.hops);
 }
+auto fields(Of<Confirmation> auto& m) {
+  return list(m.partition, m.seen, m.delivered_ms, m.bytes_left, m.delivered_at, since(2, m.extensions));
+}
+auto fields(Of<Neighbours::Upstream> auto& m) { return std::tie(m.site, m.hops); }
+auto fields(Of<Neighbours> auto& m) { return std::tie(m.served, m.upstream); }
 constexpr MessageKind kind(Type<SiteCheckpointReply>) { return {3, "site_checkpoint_reply"}; }
-auto fields(Of<SiteCheckpointReply> auto& m) { return list(m.time_ms, m.began, m.partitions, since(2, m.served)); }
+auto fields(Of<SiteCheckpointReply> auto& m) { return list(m.time_ms, m.began, m.partitions, since(2, m.neighbours)); }
 constexpr MessageKind kind(Type<SiteCheckpoint>) { return {2, "site_checkpoint"}; }
 auto fields(Of<SiteCheckpoint> auto& m) { return std::tie(m.confirmations); }
 auto fields(Of<PartitionRows> auto& m) { return std::tie(m.partition, m.rows, m.base, m.offer, m.unclaimed); }
@@ -57,9 +63,9 @@ constexpr MessageKind kind(Type<ReplicaApply>) { return {10, "replica_apply"}; }
 auto fields(Of<ReplicaApply> auto& m) { return std::tie(m.source, m.partitions); }
 constexpr MessageKind kind(Type<ConsumerConfirmed>) { return {12, "consumer_confirmed"}; }
 auto fields(Of<ConsumerConfirmed> auto& m) { return std::tie(m.consumer, m.confirmations); }
-auto fields(Of<LinkDelivered::Partition> auto& m) { return std::tie(m.partition, m.time_ms); }
+auto fields(Of<LinkDelivered::Partition> auto& m) { return list(m.partition, m.time_ms, since(2, m.upstream)); }
 constexpr MessageKind kind(Type<LinkDelivered>) { return {14, "link_delivered"}; }
-auto fields(Of<LinkDelivered> auto& m) { return list(m.source, m.partitions, since(2, m.served)); }
+auto fields(Of<LinkDelivered> auto& m) { return list(m.source, m.partitions, since(2, m.neighbours)); }
 constexpr MessageKind kind(Type<AwaitWrite>) { return {15, "await_write"}; }
 auto fields(Of<AwaitWrite> auto& m) { return std::tie(m.stamp, m.wait, m.registers_only); }
 
@@ -99,10 +105,12 @@ auto fields(Of<SiteHomesReply> auto& m) {
 constexpr MessageKind kind(Type<SiteHomes>) { return {20, "site_homes"}; }
 auto fields(Of<SiteHomes> auto& m) { return list(m.known, m.homes, m.expected, m.adds_link, since(2, m.crossed_ms)); }
 constexpr MessageKind kind(Type<AtomicBucketsReply>) { return {23, "atomic_buckets_reply"}; }
-auto fields(Of<AtomicBucketsReply> auto& m) { return std::tie(m.buckets, m.with_items); }
+auto fields(Of<AtomicBucketsReply> auto& m) { return list(m.buckets, m.with_items, since(2, m.uncopied)); }
 constexpr MessageKind kind(Type<AtomicBuckets>) { return {22, "atomic_buckets"}; }
 auto fields(Of<AtomicBuckets> auto&) { return std::tie(); }
-auto fields(Of<Copied> auto& m) { return std::tie(m.partition, m.time_ms, m.epoch, m.version_max); }
+auto fields(Of<Copied> auto& m) {
+  return list(m.partition, m.time_ms, m.epoch, m.version_max, since(2, m.age_ms), since(2, m.skew_ms));
+}
 constexpr MessageKind kind(Type<CopyProgressReply>) { return {25, "copy_progress_reply"}; }
 auto fields(Of<CopyProgressReply> auto& m) { return std::tie(m.partitions); }
 constexpr MessageKind kind(Type<CopyProgress>) { return {24, "copy_progress"}; }
@@ -115,7 +123,7 @@ auto fields(Of<DrainWrites> auto& m) { return std::tie(m.homes); }
 auto fields(Of<BucketRules> auto& m) { return std::tie(m.bucket, m.replace, m.ttl_ms, m.atomic_items); }
 constexpr MessageKind kind(Type<SiteHelloReply>) { return {27, "site_hello_reply"}; }
 auto fields(Of<SiteHelloReply> auto& m) {
-  return std::tie(m.cluster, m.partitions, m.consumer, m.members, m.buckets, m.seen);
+  return list(m.cluster, m.partitions, m.consumer, m.members, m.buckets, m.seen, since(2, m.neighbours));
 }
 constexpr MessageKind kind(Type<SiteHello>) { return {26, "site_hello"}; }
 auto fields(Of<SiteHello> auto& m) { return std::tie(m.inspect, m.subscribe); }
@@ -123,7 +131,7 @@ constexpr MessageKind kind(Type<SiteChunkReply>) { return {29, "site_chunk_reply
 auto fields(Of<SiteChunkReply> auto& m) { return std::tie(m.chunk, m.compressed); }
 constexpr MessageKind kind(Type<SiteChunk>) { return {28, "site_chunk"}; }
 auto fields(Of<SiteChunk> auto& m) { return std::tie(m.key); }
-auto fields(Of<WriteDigest> auto& m) { return list(m.actor, m.n, m.hlc, since(2, m.hidden)); }
+auto fields(Of<WriteDigest> auto& m) { return list(m.actor, m.n, m.hlc, since(2, m.hidden), since(2, m.is_kept)); }
 auto fields(Of<RowDigest> auto& m) { return std::tie(m.key, m.content, m.writes); }
 constexpr MessageKind kind(Type<SiteDigestsReply>) { return {31, "site_digests_reply"}; }
 auto fields(Of<SiteDigestsReply> auto& m) { return std::tie(m.rows, m.reached, m.matches); }

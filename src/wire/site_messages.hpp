@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.hpp"
+#include "base/hash.hpp"
 #include "base/time.hpp"
 #include "causal/offer.hpp"
 #include "wire/request.hpp"
@@ -74,9 +75,16 @@ struct SiteRead {
   std::vector<ClusterId> direct{};  ///< the other sites from which the sink pulls at present
 };
 
+/// Says that a site has all writes to a partition that were done at `site` by this time.
+struct Delivery {
+  ClusterId site;
+  std::uint64_t time_ms{};
+};
+
 struct PartitionDots {
   PartitionId partition;
-  causal::Seen seen;  ///< abbreviated
+  causal::Seen seen;                 ///< abbreviated
+  std::vector<Delivery> upstream{};  ///< in a survey. They may be later than `seen`
 };
 
 /// A time by the monotonic clock of one process. Unlike a wall time it is never set back, but it can be compared only
@@ -87,6 +95,27 @@ struct Moment {
   friend bool operator==(const Moment&, const Moment&) = default;
 };
 
+/// Ends a report about a site that goes round a cycle of links.
+inline constexpr std::uint32_t site_hops_max = 4;
+
+/// Tells a source about the touches in one partition at a site from which it does not pull. It has got those up to
+/// `known_ms` by way of other sites, or they concern only the values named here (sites/pull/extensions.hpp).
+struct Extensions {
+  ClusterId site;
+  std::uint64_t known_ms{};
+  causal::VersionVector touches{};      ///< a row that has seen these dots has all touches of the values below
+  std::vector<std::uint64_t> values{};  ///< their value_hash(), ascending
+  std::uint64_t written_ms{};           ///< besides those, any value that was written up to this time
+  causal::VersionVector dots{};         ///< or that has one of these dots
+  bool own_values{};                    ///< and any value that the site has written itself
+  std::uint32_t hops{};                 ///< how many sites have passed this on
+};
+
+/// The upper half depends only on the key.
+inline std::uint64_t value_hash(BytesView key, causal::Dot dot) {
+  return hash64(key) << 32 | hash_words(dot.actor.value, dot.n) >> 32;
+}
+
 /// How far a consumer has come in one partition.
 struct Confirmation {
   PartitionId partition;
@@ -96,6 +125,17 @@ struct Confirmation {
   /// It also has all writes that were done by this moment of a node of the site that gets the message. In a
   /// SiteCheckpoint it is left out if it is that of the previous confirmation.
   std::optional<Moment> delivered_at{};
+  std::vector<Extensions> extensions{};  ///< of the consumer, and of the sites behind it
+};
+
+/// A source's links with other sites.
+struct Neighbours {
+  struct Upstream {
+    ClusterId site;
+    std::uint32_t hops{};  ///< how many sites lie in between
+  };
+  std::vector<ClusterId> served{};   ///< the sites that may pull from it at present
+  std::vector<Upstream> upstream{};  ///< the sites whose writes reach it
 };
 
 struct SiteCheckpointReply {
@@ -104,7 +144,7 @@ struct SiteCheckpointReply {
   /// For each partition of which a majority has answered, the union of their `seen`. Actors that the confirmation
   /// covers are left out, so the set is empty if the partition is delivered up to `time_ms` already.
   std::vector<PartitionDots> partitions{};
-  std::optional<std::vector<ClusterId>> served{};  ///< the sites that may pull from the source at present
+  std::optional<Neighbours> neighbours{};
 };
 struct SiteCheckpoint {
   using Reply = SiteCheckpointReply;

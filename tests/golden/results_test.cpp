@@ -391,6 +391,7 @@ void record_administration(Recorder& record) {
   record("cluster.reclaim/bare", gateway::Done{3}, as<std::uint64_t, results::Reclaimed>);
   record("bucket.set/bare", port::PolicyReply{}, as<api::PolicyReport>);
   record("bucket.set/full", port::PolicyReply{{3}, true, {"ann"}}, as<api::PolicyReport>);
+  record("link.resume/warned", port::PolicyReply{{3}, true, {}, {"warning"}}, as<api::PolicyReport>);
 
   const ring::BucketDefaults defaults{true, 5, {QuorumLevel::Kind::one}, {QuorumLevel::Kind::quorum}, false, true};
   record("bucket.list/bare", port::BucketsReply{{{"b", {}}}}, as<api::BucketList>);

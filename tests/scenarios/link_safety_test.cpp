@@ -1,7 +1,6 @@
 // A link destroys no plain value unasked, whatever the state of the other site.
 #include <doctest/doctest.h>
 
-#include "../support/known_fault.hpp"
 #include "link_pull_scene.hpp"
 
 namespace starling::sim {
@@ -71,6 +70,20 @@ TEST_CASE_FIXTURE(SafetyScene, "the old cluster of a migration is not linked aga
   CHECK(held(1, 20) == 17);
 }
 
+TEST_CASE("nor by way of a third site") {
+  for (const bool has_copy : {false, true}) {
+    CAPTURE(has_copy);
+    SafetyScene scene(3);
+    scene.fill(1, 20, 10);
+    REQUIRE((scene.link({1, 0}) && scene.wait({1, 0})));
+    scene.separate();
+    scene.erase(0, 5);
+    REQUIRE(scene.add({2, 1}) == "");
+    if (has_copy) REQUIRE((scene.link({1, 2}) && scene.wait({1, 2})));
+    CHECK(scene.add({0, 2}).contains(has_copy ? "would delete 5" : "pulls from here and shares data"));
+  }
+}
+
 TEST_CASE_FIXTURE(SafetyScene, "nor is a restored copy that has deleted keys") {
   fill(0, 2000, 10);
   for (std::size_t key = 0; key < 2000; key += 2) restore({0, 1}, named(key), named(key));
@@ -78,15 +91,31 @@ TEST_CASE_FIXTURE(SafetyScene, "nor is a restored copy that has deleted keys") {
   CHECK(add({1, 0}).contains("the link would delete 5 "));
 }
 
+TEST_CASE("a cycle of sites that hold data is closed without force") {
+  SafetyScene scene(3);
+  for (const SiteIndex at : {0, 1, 2}) scene.fill(at, 10, 10, 10 * at);
+  for (const Route route : {Route{0, 1}, Route{1, 2}, Route{2, 0}})
+    REQUIRE((scene.add(route) == "" && scene.wait(route)));
+}
+
 TEST_CASE_FIXTURE(SafetyScene, "a resume stops for the keys that a sink has written before its first link") {
   fill(1, 20, 10);
-  REQUIRE(add({0, 1}) + add({1, 0}) == "");
-  wait_all();
+  for (const Route route : {Route{0, 1}, Route{1, 0}}) REQUIRE((add(route) == "" && wait(route)));
+  REQUIRE(held(0, 20) == 20);
   change(1, Change::pause, 0);
   run_for(5s);
   erase(0, 20);
-  check_known_fault("link resume deletes unasked what a sink wrote before its first link",
-                    resume(1).contains("would delete 20"));
+  CHECK(resume(1).contains("would delete 20"));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "and if the former home of a migration was emptied during the pause") {
+  fill(0, 20, 10);
+  link_all();
+  REQUIRE(ask(1, port::PromoteRequest{.all = true}));
+  change(1, Change::pause, 0);
+  run_for(5s);
+  erase(0, 20);
+  CHECK(resume(1).contains("would delete 20"));
 }
 
 TEST_CASE_FIXTURE(SafetyScene, "a new link stops for values that would lose to later overwrites") {
@@ -94,8 +123,17 @@ TEST_CASE_FIXTURE(SafetyScene, "a new link stops for values that would lose to l
     REQUIRE(ask(at, port::PutRequest{.key = named(0), .value = Wan::name_of(at), .replace = true}));
     run_for(1s);
   }
-  check_known_fault("link add replaces unasked the values that lose to later overwrites",
-                    add({0, 1}).contains("replace 1"));
+  CHECK(add({0, 1}).contains("replace 1"));
+  CHECK(add({1, 0}) == "");
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "but not for siblings, or for the same value") {
+  for (const SiteIndex at : {1, 0}) {
+    REQUIRE(ask(at, port::PutRequest{.key = named(0), .value = Wan::name_of(at)}));
+    REQUIRE(ask(at, port::PutRequest{.key = named(1), .value = "same", .replace = true}));
+    run_for(1s);
+  }
+  CHECK(add({0, 1}) == "");
 }
 
 TEST_CASE_FIXTURE(SafetyScene, "a restored copy becomes a standby, although its origin has deleted keys since") {
@@ -147,9 +185,18 @@ TEST_CASE_FIXTURE(SafetyScene, "a link to a site that does not answer is resumed
   change(0, Change::pause, 1);
   isolate(1);
   const Instant began = now();
-  CHECK(resume(0) == "");
+  const auto resumed = request<port::PolicyReply>(0, port::LinkResumeRequest{.name = Wan::name_of(1)});
+  CHECK(resumed.value().warnings.at(0).contains("could not be compared"));
   CHECK(now() < began + 10s);
   CHECK(noticed(0, port::NoticeKind::resumed_unchecked) == 1);
+}
+
+TEST_CASE("a link that has compared only a sample says so") {
+  PullScene scene(64);
+  for (const SiteIndex at : {0, 1}) scene.fill(at, 500, 10);
+  scene.wan().delay_of_answer = [](BytesView) { return 6s; };
+  const port::LinkAddRequest add{.name = Wan::name_of(0), .endpoint = Wan::endpoint_of(0)};
+  CHECK(scene.request<port::LinkAddReply>(1, add).value().warnings.back().contains("sample of the keys"));
 }
 
 TEST_CASE_FIXTURE(SafetyScene, "an extended session outlives any outage of the links") {
@@ -192,6 +239,38 @@ TEST_CASE_FIXTURE(SafetyScene, "also if the other site's clocks were ahead at th
   CHECK((held(0, 1) == 1 && held(1, 1) == 1));
 }
 
+TEST_CASE_FIXTURE(SafetyScene, "or when they wrote it") {
+  link_all();
+  const auto jump = [this](std::chrono::minutes by) {
+    for (HostIndex host = 0; host < 3; ++host) world(0).host(host).clock().jump(by);
+    run_for(5s);
+  };
+  jump(3min);
+  begin_session(0);
+  jump(-3min);
+  wait_all();
+  isolate(1);
+  extend_session(1);
+  reclaim(0);
+  run_for(5min);
+  mend_all();
+  run_for(30s);
+  wait_all();
+  CHECK((held(0, 1) == 1 && held(1, 1) == 1));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "or if the clocks of a one-way standby pass its new deadline for a while") {
+  REQUIRE(link({0, 1}));
+  begin_session(0);
+  REQUIRE(wait({0, 1}));
+  extend_session(1);
+  for (const auto by : {48h, -48h}) {
+    for (HostIndex host = 0; host < 3; ++host) world(1).host(host).clock().jump(by);
+    run_for(90s);
+  }
+  CHECK(held(1, 1) == 1);
+}
+
 TEST_CASE("values that a silent site cannot have got leave the disks without it") {
   for (const std::size_t sites : {2, 3}) {
     CAPTURE(sites);
@@ -232,14 +311,146 @@ TEST_CASE_FIXTURE(SafetyScene,
   CHECK((held(0, 1) == 1 && held(1, 1) == 1));
 }
 
-// The source never hears of that touch, and the sink cannot tell its expiry from a delete.
-TEST_CASE_FIXTURE(SafetyScene, "so does a source whose standby was not promoted") {
+TEST_CASE("so does every site that the touch does not reach directly, and other values leave the disks") {
+  const std::vector<std::vector<Route>> layouts{{{0, 2}},
+                                                {{0, 1}, {1, 2}},
+                                                {{0, 1}, {1, 0}, {1, 2}},
+                                                {{0, 1}, {1, 2}, {2, 1}},
+                                                {{0, 1}, {1, 0}, {1, 2}, {2, 1}},
+                                                {{0, 1}, {1, 2}, {2, 0}}};
+  for (std::size_t at = 0; at < 2 * layouts.size(); ++at) {
+    CAPTURE(at);
+    SafetyScene scene(3);
+    for (const Route route : layouts[at / 2]) REQUIRE(scene.link(route));
+    for (const std::size_t key : {0, 1}) scene.begin_session(0, key);
+    scene.run_for(10s);
+    if (at % 2 == 1) {
+      scene.isolate(2);
+      scene.reclaim(layouts[at / 2].size() == 1 ? 0 : 1);
+    }
+    scene.extend_session(2);
+    scene.run_for(3min);
+    scene.mend_all();
+    scene.run_for(90s);
+    CHECK(scene.held(2, 1) == 1);
+    CHECK_FALSE(scene.is_stored(0, 1));
+  }
+}
+
+TEST_CASE("the last site of a chain keeps a session that the first has extended during a cut") {
+  for (const SiteIndex writer : {0, 1}) {
+    CAPTURE(writer);
+    SafetyScene scene(3);
+    for (const Route route : {Route{0, 1}, Route{1, 2}}) REQUIRE(scene.link(route));
+    if (writer == 1) REQUIRE(scene.link({1, 0}));
+    for (const std::size_t key : {0, 1}) scene.begin_session(writer, key);
+    scene.run_for(10s);
+    scene.isolate(0);
+    scene.extend_session(0);
+    scene.run_for(2min);
+    scene.mend_all();
+    scene.run_for(90s);
+    CHECK(scene.held(2, 1) == 1);
+    CHECK_FALSE(scene.is_stored(2, 1));
+  }
+}
+
+TEST_CASE("it does not need the writer's tombstone to remove a value") {
+  SafetyScene scene(3);
+  for (const Route route : {Route{0, 1}, Route{1, 2}}) REQUIRE(scene.link(route));
+  REQUIRE(scene.ask(0, port::PutRequest{.key = SafetyScene::named(0), .value = "lasting"}));
+  scene.run_for(10s);
+  REQUIRE(scene.request<port::PutReply>(2, port::TouchRequest{SafetyScene::named(0), 1000}).value().siblings == 1);
+  scene.run_for(1min);
+  CHECK_FALSE(scene.is_stored(2, 0));
+  CHECK(scene.held(1, 1) == 1);
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a source keeps any number of values that its standby has extended, until they expire") {
+  constexpr std::size_t count = 1500;
+  REQUIRE(link({0, 1}));
+  std::size_t answered = 0;
+  const auto for_all = [&](SiteIndex at, const auto& request_for) {
+    for (std::size_t key = answered = 0; key < count; ++key) {
+      ask(at, request_for(named(key)), [&](const auto& reply) { answered += reply ? 1 : 0; });
+      run_for(2ms);
+    }
+    REQUIRE(run_until([&] { return answered == count; }, 10s));
+  };
+  for_all(0, [](const ring::Key& key) { return port::PutRequest{.key = key, .value = "session", .ttl_ms = 30'000}; });
+  REQUIRE(wait({0, 1}));
+  for_all(1, [](const ring::Key& key) { return port::TouchRequest{key, 180'000}; });
+  kill(1);
+  world(1).start_all();
+  run_for(90s);
+  CHECK(held(1, count) == count);
+  run_for(3min);
+  for (std::size_t key = 0; key < count; key += 100) CHECK_FALSE(is_stored(0, key));
+}
+
+TEST_CASE("in a cycle of links, many extended values hold up no other expiry") {
+  SafetyScene scene(3);
+  for (const Route route : {Route{0, 1}, Route{1, 2}, Route{2, 0}}) REQUIRE(scene.link(route));
+  scene.begin_session(0);
+  scene.fill(0, 1500, 10, 1);
+  scene.wait_all();
+  for (std::size_t key = 1; key <= 1500; ++key) {
+    scene.ask(1, port::TouchRequest{scene.named(key), 86'400'000}, [](const auto& reply) { CHECK(reply); });
+    scene.run_for(2ms);
+  }
+  scene.run_for(90s);
+  for (const SiteIndex at : {0, 1, 2}) CHECK_FALSE(scene.is_stored(at, 0));
+}
+
+TEST_CASE_FIXTURE(SafetyScene,
+                  "a source keeps the values that its standby had written while the source still pulled from it") {
+  link_all();
+  begin_session(1);
+  wait_all();
+  for (const SiteIndex at : {0, 1}) {
+    const auto scope = at == 0 ? ring::SitesChange::Scope::link : ring::SitesChange::Scope::consumer;
+    const ring::SitesChange remove{.kind = Change::remove, .name = Wan::name_of(1 - at), .scope = scope};
+    REQUIRE(ask(at, port::PolicyRequest{ring::policy_change(remove)}));
+  }
+  extend_session(1);
+  run_for(2min);
+  CHECK(held(1, 1) == 1);
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a standby's touch holds up no later value of its key") {
   REQUIRE(link({0, 1}));
   begin_session(0);
   REQUIRE(wait({0, 1}));
   extend_session(1);
-  run_for(2min);
-  check_known_fault("a source's expiry removes a value that its one-way standby has extended", held(1, 1) == 1);
+  run_for(10s);
+  REQUIRE(ask(0, port::PutRequest{.key = named(0), .value = "lasting", .replace = true}));
+  begin_session(0);
+  run_for(60s);
+  CHECK(request<port::GetReply>(0, port::GetRequest{.key = named(0), .hidden = true}).value().values.size() == 1);
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "nor a sibling of the value") {
+  REQUIRE(link({0, 1}));
+  begin_session(0);
+  REQUIRE(wait({0, 1}));
+  extend_session(1);
+  REQUIRE(ask(0, port::PutRequest{.key = named(0), .value = "brief", .ttl_ms = 35'000}));
+  run_for(90s);
+  for (const SiteIndex at : {0, 1}) {
+    const auto stored = request<port::GetReply>(at, port::GetRequest{.key = named(0), .hidden = true}).value().values;
+    CHECK(stored.size() == 1);
+  }
+  CHECK(held(1, 1) == 1);
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "nor does the touch of a value that only the standby has") {
+  REQUIRE(link({0, 1}));
+  begin_session(1);
+  extend_session(1);
+  REQUIRE(ask(0, port::PutRequest{.key = named(0), .value = "lasting"}));
+  begin_session(0);
+  run_for(60s);
+  CHECK(request<port::GetReply>(0, port::GetRequest{.key = named(0), .hidden = true}).value().values.size() == 1);
 }
 
 TEST_CASE_FIXTURE(SafetyScene, "a full site gets the deletes that follow rows which it cannot store") {
@@ -255,6 +466,37 @@ TEST_CASE_FIXTURE(SafetyScene, "a full site gets the deletes that follow rows wh
   for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::none);
   REQUIRE(wait({0, 1}));
   CHECK(held(1, 60) == 40);
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "it also gets the deletes that its source has reaped, and keeps the replaced values") {
+  fill(0, 30, 1000);
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::full);
+  fill(0, 40, 100'000, 30);
+  change(0, Change::pause, 1);
+  erase(0, 19);
+  delete_and_reap(0, named(19));
+  for (std::size_t key = 20; key < 30; ++key)
+    REQUIRE(ask(0, port::PutRequest{.key = named(key), .value = Bytes(100'000, 'n'), .replace = true}));
+  change(0, Change::resume, 1);
+  run_for(120s);
+  CHECK(held(1, 20) == 0);
+  CHECK(held(1, 30) == 10);
+  for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::none);
+  REQUIRE(wait({0, 1}));
+  CHECK(held(1, 70) == 50);
+  CHECK(values(1, named(20)) == values(0, named(20)));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "and the short values that have taken the place of long ones") {
+  fill(0, 20, 10'000);
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::full);
+  fill(0, 40, 100'000, 20);
+  for (std::size_t key = 0; key < 20; ++key)
+    REQUIRE(ask(0, port::PutRequest{.key = named(key), .value = "short", .replace = true}));
+  run_for(60s);
+  for (std::size_t key = 0; key < 20; ++key) CHECK(values(1, named(key)) == values(0, named(key)));
 }
 
 TEST_CASE_FIXTURE(SafetyScene, "the text of another site is cut and escaped") {

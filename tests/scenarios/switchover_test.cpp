@@ -1,9 +1,9 @@
 // What applications and operators can rely on when a home moves, in good order or not.
 #include <doctest/doctest.h>
 
-#include "../support/known_fault.hpp"
 #include "format/discarded_writes.hpp"
 #include "homes_scene.hpp"
+#include "sim/workloads/http_client.hpp"
 
 namespace starling::sim {
 namespace {
@@ -70,6 +70,72 @@ TEST_CASE_FIXTURE(Switchover, "a retry at the new home is the same write, also i
   put.retry_age_ms = (now() - began) / 1ms;
   CHECK(succeeded(operate(1, key("k"), put)).version == version);
   CHECK_FALSE(read(1, key("k")).found());
+}
+
+TEST_CASE_FIXTURE(Switchover, "so is the repeat of an Idempotency-Key, in whichever period it falls") {
+  link_all();
+  const auto add_to_all = [this](SiteIndex at) {
+    std::string sums;
+    for (int name = 0; name < 20; ++name) {
+      std::optional<HttpResponse> response;
+      const HttpRequest add{"POST", "/v2/atomic/" + std::to_string(name) + "?add=1"};
+      send_http(world(at).host(0), add.with("Idempotency-Key", "a"), [&](const auto& given) { response = given; });
+      REQUIRE(run_until([&] { return response.has_value(); }, 30s));
+      sums += response->body;
+    }
+    return sums;
+  };
+  const std::string first = add_to_all(0);
+  SUBCASE("later") { jump(0, 25min), jump(1, 25min); }
+  SUBCASE("at clocks that are behind") { jump(1, -25min); }
+  succeeded(promote(1));
+  CHECK(add_to_all(1) == first);
+  jump(0, 3h), jump(1, 3h);
+  CHECK(add_to_all(1) != first);
+}
+
+TEST_CASE_FIXTURE(Switchover, "a failover states its loss and the skew, although the clocks here are behind") {
+  write(0, key("k"));
+  link_all();
+  jump(1, -2min);
+  isolate(0);
+  run_for(41s);
+  const auto warnings = succeeded(promote(1, {.all = true, .force = true})).warnings;
+  CHECK(warnings.at(0).contains("of the last 5"));
+  CHECK(warnings.back().contains("too late"));
+}
+
+TEST_CASE_FIXTURE(Switchover, "a move stops if the clocks here jump ahead before the home has stopped") {
+  write(0, key("k"));
+  link_all();
+  delay_copies(4s);
+  run_for(5s);
+  std::optional<Result<port::ClientReply>> moved;
+  ask(1, port::PromoteRequest{.all = true}, [&](auto reply) { moved = std::move(reply); });
+  run_for(500ms);
+  jump(1, 2min);
+  REQUIRE(run_until([&] { return moved.has_value(); }, 70s));
+  CHECK((!*moved && moved->error().message.contains("too early")));
+}
+
+TEST_CASE_FIXTURE(Switchover, "a promotion tells that the new home's disks are full") {
+  link_all();
+  for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::full);
+  for (int attempt = 0; attempt < 40; ++attempt)
+    ask(1,
+        port::PutRequest{.key = ring::Key::make("b", std::to_string(attempt)).value(), .value = Bytes(100'000, 'v')});
+  run_for(3s);
+  const auto moved = promote(1);
+  CHECK((!moved || moved->warnings.at(0).contains("is full")));
+}
+
+TEST_CASE_FIXTURE(Switchover, "a lost standby shows at its source, also after the clocks there were set back") {
+  REQUIRE(link({0, 1}));
+  run_for(5s);
+  kill(1);
+  jump(0, -1h);
+  run_for(40s);
+  CHECK(complaints(0).contains("behind"));
 }
 
 TEST_CASE_FIXTURE(Switchover, "a move that is cut halfway is a problem, and undoes itself") {
@@ -155,6 +221,24 @@ TEST_CASE_FIXTURE(Switchover, "the writes that a failover discards are kept and 
   CHECK(complaints(0) + complaints(1) == "");
 }
 
+TEST_CASE_FIXTURE(Switchover, "so are items whose names differ only in where their collection ends") {
+  link_all();
+  for (const SiteIndex at : {0, 1}) declare_atomic_items(at);
+  isolate(1);
+  const auto item = [](BytesView collection, BytesView name) {
+    return ring::Key::make_item("b", collection, name).value().atomic_item();
+  };
+  std::size_t written = 0;
+  for (const ring::Key& which : {item("u/v", "w"), item("u", "v/w")})
+    ask(0, port::AtomicRequest{which, {.kind = Kind::put, .value = "value", .version_min = std::uint64_t{1} << 52}},
+        [&](const auto& reply) { written += reply ? 1 : 0; });
+  REQUIRE(run_until([&] { return written == 2; }, 10s));
+  succeeded(promote(1, {.all = true, .force = true}));
+  mend_all();
+  run_for(60s);
+  CHECK(std::ranges::count(discarded(0), '=') == 2);
+}
+
 TEST_CASE_FIXTURE(Switchover, "so is a delete, although the failover is repeated") {
   write(0, key("deleted"), "before");
   link_all();
@@ -165,7 +249,7 @@ TEST_CASE_FIXTURE(Switchover, "so is a delete, although the failover is repeated
   mend_all();
   run_for(20s);
   wait_all();
-  check_known_fault("a repeated failover discards a delete without a record", discarded(0) == "b/deleted= ");
+  CHECK(discarded(0) == "b/deleted= ");
 }
 
 TEST_CASE_FIXTURE(Switchover, "so are those that the copies lose to a home that was rolled back") {
@@ -179,6 +263,16 @@ TEST_CASE_FIXTURE(Switchover, "so are those that the copies lose to a home that 
   run_for(30s);
   wait_all();
   CHECK(discarded(1) == "b/changed=lost b/created=lost b/deleted= ");
+}
+
+TEST_CASE("a new site does not take a bucket unasked from a home of which its source has no copy") {
+  HomesScene scene(3);
+  REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+  scene.succeeded(scene.promote(1, {.buckets = {"b"}}));
+  for (const SiteIndex at : {1, 2}) scene.write(at, scene.key("k"));
+  const auto added = scene.ask(2, port::LinkAddRequest{.name = Wan::name_of(0), .endpoint = Wan::endpoint_of(0)});
+  REQUIRE_FALSE(added);
+  CHECK(added.error().message.contains("--home"));
 }
 
 TEST_CASE_FIXTURE(Switchover, "a delete during a suspension is not taken for a lost write") {

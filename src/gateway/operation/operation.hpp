@@ -39,6 +39,7 @@ struct Options {
   bool other_kind{};                            ///< a read that finds nothing looks up the other kind of key
   std::optional<QuorumLevel> for_write{};       ///< as in port::GetRequest
   std::uint64_t delay_ms{};                     ///< as in port::PutRequest
+  std::uint64_t adjacent_ids_ms{};              ///< as in wire::AtomicOperation
   bool knows_types{};                           ///< the client does not take a Redis collection for a string
   bool omits_items{};                           ///< the client is an older kvcli, which would overlook collections
   bool omits_atomic_items{};                    ///< likewise, for release 0.5.0

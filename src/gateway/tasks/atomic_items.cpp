@@ -17,10 +17,11 @@ std::unexpected<Error> not_for_atomic_items(std::string_view what) {
 }
 
 /// Returns the part that a put and a touch have in common.
-Result<port::AtomicRequest> register_write(RegisterOperation::Kind kind, const auto& write) {
+Result<port::AtomicRequest> register_write(Task& task, RegisterOperation::Kind kind, const auto& write) {
   if (ring::may_exceed_majority(write.w)) return not_for_atomic_items("other write level than a majority");
   RegisterOperation operation{
       .kind = kind, .ttl_ms = write.ttl_ms, .request_id = write.request_id, .retry_age_ms = write.retry_age_ms};
+  operation.adjacent_ids_ms = task.call().options.adjacent_ids_ms;
   add_delay(operation, write.delay_ms);
   return port::AtomicRequest{write.key.atomic_item(), std::move(operation), write.timeout};
 }
@@ -30,8 +31,8 @@ Result<port::AtomicRequest> register_request(Task&, const port::GetRequest& get)
   return port::AtomicRequest{get.key.atomic_item(), {}, get.timeout};
 }
 
-Result<port::AtomicRequest> register_request(Task&, const port::TouchRequest& touch) {
-  return register_write(RegisterOperation::Kind::touch, touch);
+Result<port::AtomicRequest> register_request(Task& task, const port::TouchRequest& touch) {
+  return register_write(task, RegisterOperation::Kind::touch, touch);
 }
 
 Result<port::AtomicRequest> register_request(Task& task, const port::PutRequest& put) {
@@ -39,7 +40,8 @@ Result<port::AtomicRequest> register_request(Task& task, const port::PutRequest&
   // HTTP libraries name a type by themselves.
   if (!format::large::type_in(put.value).empty() && task.guard().via() == Caller::Via::msgpack)
     return not_for_atomic_items("content type");
-  auto request = register_write(put.tombstone ? RegisterOperation::Kind::remove : RegisterOperation::Kind::put, put);
+  auto request =
+      register_write(task, put.tombstone ? RegisterOperation::Kind::remove : RegisterOperation::Kind::put, put);
   if (!request) return request;
   request->operation.value = format::large::value_in(put.value);
   request->operation.expires = put.expires;

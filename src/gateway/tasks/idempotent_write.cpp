@@ -227,8 +227,13 @@ Options IdempotentWrite::options() const {
   // Older members know the write only by the client's own id. A register takes any id for a single write.
   const bool keeps_id = (key_.is_request_id && ring::is_register(terms_.key.kind)) ||
                         !task_.gateway().older_member(ring::Feature::derived_request_ids).empty();
-  if (options.request_id == 0 || !keeps_id)
-    options.request_id = single_write | hash_words(record_key_.token.value + own_.period, terms_.fingerprint) >> 12;
+  if (options.request_id == 0 || !keeps_id) {
+    const std::uint64_t first_id = hash_words(record_key_.token.value, terms_.fingerprint) >> 12;
+    options.request_id = single_write | (first_id + own_.period) % (std::uint64_t{1} << 52);
+    // Records do not cross links, so a former home may have seen this write in another period.
+    if (own_.period != 0 && task_.gateway().access.policy().sites.homes.is_shared())
+      options.adjacent_ids_ms = key_.window / 1ms;
+  }
   options.delay_ms += elapsed_ms();
   // Attempts without a majority can miss each other. Each runs as a retry, whose retry record makes them one in a join.
   if (key_.is_request_id && names_single_write(options.request_id) && small_level(task_.gateway(), terms_.key, options))

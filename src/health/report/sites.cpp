@@ -16,8 +16,6 @@
 namespace starling::health {
 namespace {
 
-constexpr std::int64_t skew_ms_max = 1000;
-
 /// Returns why a link lags, or where to find out.
 std::string lag_cause(const port::LinkStatus& link) {
   if (!link.problem.empty()) return link.problem;
@@ -45,7 +43,7 @@ void warn_of_link(const port::LinkStatus& link, std::vector<std::string>& warnin
   if (!link.silent_nodes.empty())
     warnings.push_back(fmt::format("site '{}' does not answer {}, so other nodes pull in its place: check the route",
                                    link.name, link.silent_nodes));
-  if (std::abs(link.skew_ms) > skew_ms_max)
+  if (std::abs(link.skew_ms) > wire::site_skew_ms_max)
     warnings.push_back(fmt::format(
         "the clocks here are at least {} {} those of site '{}', so values expire at different times: synchronise them",
         in_words(std::chrono::milliseconds(std::abs(link.skew_ms))), link.skew_ms > 0 ? "ahead of" : "behind",
@@ -78,8 +76,7 @@ void add_homes(const ring::Ring& ring, port::StatusReply& status) {
   if (std::ranges::any_of(status.homes, &port::HomeStatus::moving))
     status.problems.push_back({"some atomic keys take no writes while their home moves",
                                "see 'kvcli link list'. An interrupted move is undone within a minute. If this lasts, "
-                               "restore the link, or take "
-                               "over with 'kvcli link promote --force'"});
+                               "restore the link, or take over with 'kvcli link promote --force'"});
 }
 
 }  // namespace
@@ -90,8 +87,7 @@ void add_sites(const Roster& roster, Instant now, port::StatusReply& status) {
   if (std::ranges::any_of(status.links, &port::LinkStatus::has_discarded))
     status.warnings.push_back(
         fmt::format("a failover or a rollback has discarded atomic writes, which are kept for {0} days. Save them with "
-                    "'kvcli export "
-                    "--bucket {1} FILE', and end this warning with 'kvcli bucket clear {1}'",
+                    "'kvcli export --bucket {1} FILE', and end this warning with 'kvcli bucket clear {1}'",
                     format::discarded_ttl_days, format::discarded_bucket));
   // An interrupted `link add` can leave homes without a link.
   const ring::Sites& sites = roster.ring().policy().sites;

@@ -30,6 +30,7 @@ struct PolicyChange : Map {
     FIELD("changed", Flag, always, "0.4.0", from.changed, to.changed, "False if the cluster had it already");
     FIELD("unaware", Array<Text>, always, "0.4.0", from.unaware, to.unaware,
           "The names of the members that have not confirmed it");
+    FIELD("warnings", Array<Text>, unless_empty, "0.7.0", from.warnings, to.warnings, "Matters to check");
   }
 };
 

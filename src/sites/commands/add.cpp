@@ -98,6 +98,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     const bool has_link = sites().find_link(source_.id) != nullptr;
     if (has_link && !hello.consumer.empty()) return plan_homes();
     its_seen_ = hello.seen;
+    its_neighbours_ = hello.neighbours;
     // Linked sites share all actors, and were checked for collisions when their first link was added.
     if (!has_link && sites().find_consumer(source_.id) != nullptr) return count_losses(true);
     check_for_collisions(local_, source_, hello.seen, on_success(&LinkAddition::count_losses));
@@ -124,13 +125,16 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     check_losses(local_,
                  {.other = source_,
                   .its_seen = std::move(its_seen_),
+                  .its_neighbours = its_neighbours_,
                   .is_new = true,
                   .pulls = true,
                   .scan_time = loss_scan_time},
-                 [self = shared_from_this()](const Result<>& checked) {
-                   if (!checked) return self->refuse(checked.error());
-                   self->plan_homes();
-                 });
+                 on_success(&LinkAddition::on_counted));
+  }
+
+  void on_counted(const Warnings& warnings) {
+    reply_.warnings.insert(reply_.warnings.end(), warnings.begin(), warnings.end());
+    plan_homes();
   }
 
   void plan_homes() {
@@ -141,6 +145,9 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
 
   void subscribe(const homes::Plan& planned) {
     planned_ = planned;
+    if (planned.chosen && planned.homes == planned.sink.homes && planned.homes == planned.source.homes)
+      reply_.warnings.emplace_back(
+          "--home has changed nothing, because the homes are settled: see 'kvcli link promote'");
     call_for_client(runner_, source_.endpoint, source_.id, wire::SiteHello{.subscribe = true},
                     on_success(&LinkAddition::agree_homes));
   }
@@ -170,6 +177,7 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
   Callback<port::LinkAddReply> then_;
   std::vector<std::string> members_;
   std::vector<wire::PartitionDots> its_seen_;
+  std::optional<wire::Neighbours> its_neighbours_;
   homes::Plan planned_;
   port::LinkAddReply reply_;
 };

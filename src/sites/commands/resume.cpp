@@ -34,32 +34,40 @@ class Resumption : public std::enable_shared_from_this<Resumption> {
                     .scan_time = check_time / 2};
     if (!start.pulls && !start.serves) return on_checked({});
 
-    const Callback<void> finish = std::bind_front(&Resumption::on_checked, shared_from_this());
+    const Callback<Warnings> finish = std::bind_front(&Resumption::on_checked, shared_from_this());
     runner_.after(check_time, [finish] { finish(fail(ErrorCode::unavailable, "it has not answered in time")); });
     const auto on_hello = [&local = local_, start, finish](Result<wire::SiteHelloReply> hello) {
       if (!hello) return finish(fail(ErrorCode::unavailable, hello.error().message));
       LinkStart known = start;
       known.its_seen = std::move(hello->seen);
+      known.its_neighbours = std::move(hello->neighbours);
       check_losses(local, std::move(known), finish);
     };
     call_for_client(runner_, start.other.endpoint, start.other.id, wire::SiteHello{.inspect = true}, on_hello);
   }
 
  private:
-  void on_checked(const Result<>& checked) {
+  void on_checked(Result<Warnings> checked) {
     const auto then = std::exchange(then_, nullptr);
     if (!then) return;
     if (!checked && checked.error().code == ErrorCode::invalid)
       return then(
           fail(ErrorCode::invalid, fmt::format("cannot resume {}: {}", request_.name, checked.error().message)));
-    if (!checked)
-      runner_.out().notice(
-          port::NoticeKind::resumed_unchecked, port::Severity::warning, {},
-          fmt::format("resumes {} without a comparison of the sites: {}", request_.name, checked.error().message));
+    if (!checked) {
+      const std::string cause = checked.error().message;
+      runner_.out().notice(port::NoticeKind::resumed_unchecked, port::Severity::warning, {},
+                           fmt::format("resumes {} without a comparison of the sites: {}", request_.name, cause));
+      checked = Warnings{fmt::format(
+          "the sites could not be compared ({}), so the link carries all deletes and overwrites of the pause", cause)};
+    }
     const ring::SitesChange change{
         .kind = ring::SitesChange::Kind::resume, .name = request_.name, .scope = request_.scope};
+    const auto on_changed = [then, warnings = *std::move(checked)](Result<port::PolicyReply> reply) {
+      if (reply) reply->warnings = warnings;
+      then(std::move(reply));
+    };
     runner_.request<port::PolicyReply>(
-        port::PolicyRequest{ring::policy_change(change), deadline_ - runner_.now(), request_.requester}, then);
+        port::PolicyRequest{ring::policy_change(change), deadline_ - runner_.now(), request_.requester}, on_changed);
   }
 
   LocalSite& local_;

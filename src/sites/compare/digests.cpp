@@ -25,21 +25,27 @@ Result<wire::RowDigest> digest_of_register(const port::BackupReply::Item& item, 
 }
 
 /// Returns a digest without a key for a row that no client can see. Each site removes expired values by itself.
-Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const ClusterTime& time, bool with_hidden) {
+Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const port::View& view, bool with_hidden) {
+  const ClusterTime& time = view.time;
   const ring::KeyKind kind = ring::classify(item.key);
   if (ring::is_register(kind) && !item.states.empty()) return digest_of_register(item, time);
   if (!ring::holds_plain_values(kind)) return wire::RowDigest{};
   const auto state = causal::join_parts(item.states);
   if (!state) return std::unexpected(state.error());
+  const auto key = ring::Key::from_bytes(item.key);
+  const bool latest_bucket = with_hidden && key && view.ring.policy().defaults_of(key->bucket()).replace;
+  const auto digest_of_write = [&](const causal::Sibling& value) {
+    return wire::WriteDigest{value.dot.actor, value.dot.n, value.hlc, false, !causal::competes(value, latest_bucket)};
+  };
   wire::RowDigest digest;
   for (const auto& [index, deadline] : causal::visible(*state, time.earliest.unix_ms, /*latest_bucket=*/false)) {
     const causal::Sibling& value = state->siblings[index];
     digest.key = item.key;
     digest.content += hash_words(causal::value_hash(value), deadline);
-    digest.writes.push_back({value.dot.actor, value.dot.n, value.hlc});
+    digest.writes.push_back(digest_of_write(value));
   }
   for (const causal::Sibling& value : state->siblings) {
-    const wire::WriteDigest write{value.dot.actor, value.dot.n, value.hlc};
+    const wire::WriteDigest write = digest_of_write(value);
     if (!with_hidden || !causal::is_value(value) || std::ranges::count(digest.writes, write) > 0) continue;
     digest.key = item.key;
     digest.writes.emplace_back(write).hidden = true;
@@ -85,7 +91,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
       return runner_.after(200ms, std::bind_front(&DigestScan::read_page, shared_from_this()));
     if (!page) return then_(std::unexpected(page.error()));
     for (const port::BackupReply::Item& item : page->items) {
-      auto digest = digest_of(item, runner_.view().time, with_hidden_);
+      auto digest = digest_of(item, runner_.view(), with_hidden_);
       if (!digest) return then_(std::unexpected(digest.error()));
       if (!digest->key.empty()) rows_.push_back(*std::move(digest));
     }

@@ -43,9 +43,12 @@ void Copier::poll(Assignment assignment) {
 std::vector<wire::Copied> Copier::progress() {
   follow_ring();
   std::vector<wire::Copied> copied;
-  for (const auto& [id, partition] : partitions_)
-    if (const auto& position = partition->position)
-      copied.push_back({id, position->time_ms, partition->last_pass.epoch, position->version_max});
+  for (const auto& [id, partition] : partitions_) {
+    if (!partition->position) continue;
+    const auto& [passed, epoch] = partition->last_pass;
+    const std::uint64_t age_ms = passed.time_ms != 0 ? (runner_.now() - passed.requested) / 1ms + 1 : 0;
+    copied.push_back({id, partition->position->time_ms, epoch, partition->position->version_max, age_ms, skew_ms_});
+  }
   return copied;
 }
 

@@ -30,8 +30,7 @@ bool is_discarded(const std::optional<format::SavedRegister>& own, const wire::A
   const ring::Failover& failover = suspicion.failover;
   if (!own) {
     // This site once had a value that is so old, so it has deleted it since.
-    const std::uint64_t had_ms =
-        std::max(failover.was_home ? failover.crossed_ms : 0, suspicion.follows_loss ? suspicion.copied_ms : 0);
+    const std::uint64_t had_ms = std::max(failover.held_ms, suspicion.follows_loss ? suspicion.copied_ms : 0);
     return !copy.removes() && last_write_in(copy.receipts).value_or(UINT64_MAX) < had_ms;
   }
   if (own->version == copy.version_min && own->value == copy.value) return false;
@@ -44,7 +43,10 @@ bool is_discarded(const std::optional<format::SavedRegister>& own, const wire::A
 ring::Key record_key(const ring::Key& key, const std::optional<format::SavedRegister>& own) {
   constexpr std::size_t name_bytes_max = ring::key_bytes_max - 100;
   Bytes name = fmt::format("{}/{}{}{}", key.bucket(), key.collection(), ring::is_item(key.kind) ? "/" : "", key.key());
-  if (name.size() > name_bytes_max) name = name.substr(0, name_bytes_max) + "..." + to_hex(hash64(key.bytes));
+  if (name.size() > name_bytes_max)
+    name = name.substr(0, name_bytes_max) + "..." + to_hex(hash64(key.bytes));
+  else if (ring::is_item(key.kind) || key.bucket().contains('/'))  // another key could have the same name
+    name += "#" + to_hex(hash64(key.bytes));
   name += own ? fmt::format("@{}", own->version) : "@deleted";
   if (own && own->type != ValueType::string) name += fmt::format(".{}", name_of(own->type));
   return ring::Key::make_item(format::discarded_bucket, format::discarded_collection, name).value();

@@ -119,7 +119,7 @@ void call_homes(Runner& runner, const Source& source, wire::SiteHomes request, C
                 auto homes = ring::decode_homes(reply->homes.empty() ? known : reply->homes);
                 if (!homes) return then(std::unexpected(homes.error()));
                 then(SourceHomes{*std::move(homes), reply->epoch, reply->time_ms, reply->crossed_ms,
-                                 skew_of(*reply, before, runner.view().time)});
+                                 skew_of(*reply, before, runner.view().time), reply->latest_ms == 0});
               });
 }
 

@@ -17,7 +17,8 @@ struct SourceHomes {
   Epoch epoch;
   std::uint64_t time_ms{};
   std::uint64_t crossed_ms{};
-  std::int64_t skew_ms{};  ///< as in wire::LinkReport
+  std::int64_t skew_ms{};   ///< as in wire::LinkReport
+  bool is_older_release{};  ///< or it does not know its time yet
 };
 
 inline const ring::Homes& own_homes(const Runner& runner) { return runner.ring().policy().sites.homes; }

@@ -9,6 +9,7 @@
 
 #include "base/printable.hpp"
 #include "sites/homes/exchange.hpp"
+#include "sites/homes/moves.hpp"
 #include "sites/replicas/survey.hpp"
 
 namespace starling::sites::homes {
@@ -43,7 +44,13 @@ void list_atomic_buckets(Runner& runner, const OnBuckets& then) {
     }
     std::set<Bytes> buckets;
     for (const auto& [node, reply] : replies) buckets.insert(reply.buckets.begin(), reply.buckets.end());
-    then(wire::AtomicBucketsReply{{buckets.begin(), buckets.end()}});
+    const ring::Sites& sites = runner.ring().policy().sites;
+    std::set<ClusterId> uncopied;
+    for (const ring::Home& home : homes_of(sites.homes, {}))
+      if (home.is_elsewhere(runner.ring().cluster()) && sites.find_link(home.site) == nullptr)
+        uncopied.insert(home.site);
+    then(wire::AtomicBucketsReply{.buckets = {buckets.begin(), buckets.end()},
+                                  .uncopied = {uncopied.begin(), uncopied.end()}});
   });
 }
 
@@ -51,7 +58,7 @@ void list_atomic_buckets(Runner& runner, const OnBuckets& then) {
 OnBuckets claiming(ClusterId site, const ring::Homes& homes, const Callback<Claims>& then) {
   return [=](Result<wire::AtomicBucketsReply> listed) {
     if (!listed) return then(std::unexpected(listed.error()));
-    then(Claims{site, homes, {listed->buckets.begin(), listed->buckets.end()}});
+    then(Claims{site, homes, {listed->buckets.begin(), listed->buckets.end()}, listed->uncopied});
   };
 }
 
@@ -168,7 +175,12 @@ Result<ring::Homes> choose_homes(Claims sink, Claims source, std::optional<Clust
     const ring::Home at_sink = sink.homes.of(bucket), at_source = source.homes.of(bucket);
     const bool sink_has_keys = sink.buckets.contains(bucket), source_has_keys = source.buckets.contains(bucket);
     const Claims* winner = sink_has_keys ? &sink : source_has_keys ? &source : preferred;
-    if (sink_has_keys && source_has_keys && at_sink.site != at_source.site) {
+    const auto may_have_keys = [&](const Claims& end, const Claims& other) {
+      const ClusterId home = end.homes.of(bucket).site;
+      return end.buckets.contains(bucket) || (home != other.site && std::ranges::count(end.uncopied, home) > 0);
+    };
+    if ((sink_has_keys || source_has_keys) && may_have_keys(sink, source) && may_have_keys(source, sink) &&
+        at_sink.site != at_source.site) {
       at_both.push_back(bucket);
       winner = operators_choice;
     }

@@ -15,7 +15,8 @@ namespace starling::sites::homes {
 struct Claims {
   ClusterId site;
   ring::Homes homes{};
-  std::set<Bytes> buckets{};  ///< that have atomic keys or items
+  std::set<Bytes> buckets{};          ///< that have atomic keys or items
+  std::vector<ClusterId> uncopied{};  ///< homes from which it does not pull, so that their buckets may have some too
 };
 
 /// Returns homes that are at least those of both ends. A bucket that has atomic keys at one end keeps the home that it

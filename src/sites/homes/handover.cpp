@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@
 #include "sites/homes/exchange.hpp"
 #include "sites/homes/moves.hpp"
 #include "sites/replicas/survey.hpp"
+#include "wire/link_report.hpp"
 
 namespace starling::sites::homes {
 
@@ -23,6 +25,8 @@ constexpr Duration contact_timeout = 9s;
 constexpr Duration progress_interval = 100ms;
 constexpr Duration handover_pause = 500ms;
 constexpr Duration comparison_time_max = 10s;
+constexpr const char* reopening_note =
+    "; the home may have stopped writing these buckets, and then reopens them within a minute";
 
 class Mover : public std::enable_shared_from_this<Mover> {
  public:
@@ -55,13 +59,17 @@ class Mover : public std::enable_shared_from_this<Mover> {
     if (std::ranges::any_of(homes_of(last_.homes, buckets_), has_reopened))
       return refuse(
           fmt::format("the move was cancelled at {}, by 'kvcli link promote' or because it took too long", home_.name));
-    if (last_.skew_ms > lease_skew_ms_max && !handover_.ignores_skew)
-      return refuse(
-          fmt::format("the clocks here are at least {:.1f} s ahead of those at {}, so held locks and keys with a time "
-                      "to live would "
-                      "expire that much too early. Correct the clocks, or accept that with --force",
-                      static_cast<double>(last_.skew_ms) / 1000, home_.name));
+    if (refuses_skew()) return;
     await_copies(&Mover::check);  // so that writes stop only briefly, and not at all if the link is stuck
+  }
+
+  bool refuses_skew() {
+    if (last_.skew_ms <= wire::site_skew_ms_max || handover_.ignores_skew) return false;
+    refuse(
+        fmt::format("the clocks here are at least {:.1f} s ahead of those at {}, so held locks and keys with a time to "
+                    "live would expire that much too early. Correct the clocks, or accept that with --force{}",
+                    static_cast<double>(last_.skew_ms) / 1000, home_.name, stopped_before_ ? reopening_note : ""));
+    return true;
   }
 
   void check() {
@@ -114,6 +122,7 @@ class Mover : public std::enable_shared_from_this<Mover> {
   /// Once a majority of a partition has the ring that stops the home, no further write is chosen there.
   void on_stopped() {
     if (last_.homes != proposed_) return start_over("another command has changed the homes meanwhile");
+    if (refuses_skew()) return;
     // If the link is cut later, this site's status must show the move too.
     change_homes(runner_, {last_.homes}, {}, [](const auto&) {});
     if (planted(Bug::promoted_without_catch_up)) return hand_over();
@@ -128,7 +137,9 @@ class Mover : public std::enable_shared_from_this<Mover> {
     change_at_home(with_floor(with_handover(last_.homes, buckets_, home_.id, self), floor), &Mover::finish);
   }
 
-  void finish() { std::exchange(then_, nullptr)(HandedOver{last_.homes, is_sample_, last_.skew_ms}); }
+  void finish() {
+    std::exchange(then_, nullptr)(HandedOver{last_.homes, is_sample_, last_.skew_ms, !last_.is_older_release});
+  }
 
   void refuse(std::string message) { std::exchange(then_, nullptr)(fail(ErrorCode::invalid, std::move(message))); }
 
@@ -138,7 +149,7 @@ class Mover : public std::enable_shared_from_this<Mover> {
   }
 
   void give_up() {
-    if (stopped_before_) cause_ += "; it may have stopped writing these buckets, and then reopens them within a minute";
+    if (stopped_before_) cause_ += reopening_note;
     if (then_) std::exchange(then_, nullptr)(fail(ErrorCode::unavailable, cause_));
   }
 
@@ -191,10 +202,13 @@ void ask_progress(Runner& runner, ClusterId source, const std::function<void(wir
       for (const wire::Copied& copied : reply.partitions)
         if (const std::size_t at = copied.partition.value; at < best.size() && copied.time_ms > best[at].time_ms)
           best[at] = copied;
-    then({{},
-          std::ranges::min(best, {}, &wire::Copied::time_ms).time_ms,
-          std::ranges::min(best, {}, &wire::Copied::epoch).epoch,
-          std::ranges::max(best, {}, &wire::Copied::version_max).version_max});
+    const bool is_age_known = std::ranges::count(best, 0U, &wire::Copied::age_ms) == 0;
+    const auto skew_of = [](const wire::Copied& one) { return std::abs(one.skew_ms); };
+    then({.time_ms = std::ranges::min(best, {}, &wire::Copied::time_ms).time_ms,
+          .epoch = std::ranges::min(best, {}, &wire::Copied::epoch).epoch,
+          .version_max = std::ranges::max(best, {}, &wire::Copied::version_max).version_max,
+          .age_ms = is_age_known ? std::ranges::max(best, {}, &wire::Copied::age_ms).age_ms : 0,
+          .skew_ms = std::ranges::max(best, {}, skew_of).skew_ms});
   });
 }
 

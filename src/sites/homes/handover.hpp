@@ -9,9 +9,6 @@
 
 namespace starling::sites::homes {
 
-/// Leases would end early at a new home whose clocks are further ahead.
-inline constexpr std::int64_t lease_skew_ms_max = 1000;
-
 /// A move without loss: the home stops, the copies catch up, and the home names its successor. Both changes are
 /// conditional and made at the old home, so of two competing moves, or a move and its cancellation, only one succeeds.
 ///
@@ -26,16 +23,17 @@ struct Handover {
 };
 
 struct HandedOver {
-  ring::Homes homes;       ///< that this site may adopt
-  bool is_sample{};        ///< there was no time to compare all copies
-  std::int64_t skew_ms{};  ///< as in wire::LinkReport
+  ring::Homes homes;        ///< that this site may adopt
+  bool is_sample{};         ///< there was no time to compare all copies
+  std::int64_t skew_ms{};   ///< as in wire::LinkReport
+  bool carries_receipts{};  ///< release 0.6.0 does not
 };
 
 /// Runs the move. It fails with `invalid` if trying again will not help, and otherwise with the cause alone.
 void hand_over(Runner& runner, Handover handover, Callback<HandedOver> then);
 
-/// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached, and their
-/// highest version.
+/// Asks the pullers, and returns the time and the epoch that the copies of all partitions have reached, their
+/// highest version and age, and the greatest skew.
 void ask_progress(Runner& runner, ClusterId source, const std::function<void(wire::Copied)>& then);
 
 }  // namespace starling::sites::homes

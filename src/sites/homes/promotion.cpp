@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <ctime>
 #include <memory>
 #include <set>
@@ -16,6 +17,7 @@
 #include "sites/replicas/survey.hpp"
 #include "sites/runner/calls.hpp"
 #include "wire/atomic_operation.hpp"
+#include "wire/link_report.hpp"
 
 namespace starling::sites::homes {
 
@@ -23,10 +25,12 @@ namespace {
 
 constexpr Duration promotion_timeout = 60s;
 
-std::string possible_loss(std::uint64_t copied_ms, const ClusterTime& time) {
-  if (copied_ms == 0) return "any of its atomic keys, since the copies here are not known to be complete";
-  return fmt::format("its atomic writes of the last {} s, since {:%F %T} UTC, and the locks that they took or renewed",
-                     time.ago(copied_ms) / 1000 + 1, fmt::gmtime(static_cast<std::time_t>(copied_ms / 1000)));
+std::string possible_loss(const wire::Copied& copied, const ClusterTime& time) {
+  if (copied.time_ms == 0) return "any of its atomic keys, since the copies here are not known to be complete";
+  const std::uint64_t age_ms = copied.age_ms != 0 ? copied.age_ms : time.ago(copied.time_ms);
+  return fmt::format(
+      "its atomic writes of the last {} s, since {:%F %T} UTC by its clocks, and the locks that they took or renewed",
+      age_ms / 1000 + 1, fmt::gmtime(static_cast<std::time_t>(copied.time_ms / 1000)));
 }
 
 class Promotion : public std::enable_shared_from_this<Promotion> {
@@ -72,6 +76,16 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       if (reply_.changed && !with_keys_.contains(bucket))
         reply_.warnings.push_back(
             fmt::format("Bucket '{}' has no atomic keys so far. If it should, check its name.", printable(bucket)));
+    if (!reply_.changed) return then_(std::move(reply_));
+    runner_.request<port::StatusReply>(port::StatusRequest{},
+                                       std::bind_front(&Promotion::on_status, shared_from_this()));
+  }
+
+  /// The new home may be unable to write, as with full disks.
+  void on_status(const Result<port::StatusReply>& status) {
+    if (status && !status->problems.empty())
+      reply_.warnings.push_back(
+          fmt::format("This site has a problem, see 'kvcli status': {}.", status->problems.front().what));
     then_(std::move(reply_));
   }
 
@@ -93,9 +107,12 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       if (moved->is_sample)
         reply_.warnings.push_back(
             fmt::format("Only a sample of the copies was compared with {}.", sites().name_of(*site)));
-      if (moved->skew_ms > lease_skew_ms_max)
-        reply_.warnings.push_back(fmt::format(
-            "The clocks here are ahead, so held locks expire at least {} s too early.", moved->skew_ms / 1000));
+      warn_of_skew(moved->skew_ms);
+      if (!moved->carries_receipts)
+        reply_.warnings.push_back(
+            fmt::format("Site {} runs an older release, so a write that was in doubt there may "
+                        "apply again if it is retried here.",
+                        sites().name_of(*site)));
       if (sites().find_consumer(*site) == nullptr)
         reply_.warnings.push_back(
             fmt::format("Site {} has no link from this site, so its copies will not change any "
@@ -141,7 +158,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     const auto is_own = [this](const ring::Home& home) { return home.is_open_at(runner_.ring().cluster()); };
     if (std::ranges::none_of(homes_of(sites().homes, request_.buckets), is_own)) return finish();
     reply_.changed = reply_.forced = true;
-    take_over(*unasked_, {});
+    take_over(*unasked_, {.time_ms = sites().failover.crossed_ms});
   }
 
   const ring::Sites& sites() const { return runner_.ring().policy().sites; }
@@ -163,20 +180,30 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     ask_progress(runner_, site, [=, this, self = shared_from_this()](wire::Copied copied) {
       if (next_site() != site) return advance();  // only the reply was lost
       const std::string name = sites().name_of(site);
-      const std::string loss = possible_loss(copied.time_ms, runner_.view().time);
+      const std::string loss = possible_loss(copied, runner_.view().time);
       if (!request_.force)
         return then_(
             fail(ErrorCode::unavailable,
-                 fmt::format("site {} has not handed over ({}). {}, or take over with --force, which may lose {}", name,
-                             cause, sites().find_link(site) != nullptr ? "Try again" : "Add the link", loss)));
+                 fmt::format(
+                     "site {} has not handed over ({}). {}, or take over with --force, which may lose {}", name, cause,
+                     sites().find_link(site) != nullptr ? "Try again" : "Add the link, promote a site that has copies",
+                     loss)));
       reply_.forced = true;
       reply_.warnings.push_back(fmt::format("Site {} has not handed over, so this site may lack {}.", name, loss));
       reply_.warnings.push_back(
           fmt::format("If {} is only cut off, stop its clients: it takes atomic writes until it "
                       "hears of this, and then sets them aside.",
                       name));
+      warn_of_skew(copied.skew_ms);
       take_over(site, copied);
     });
+  }
+
+  void warn_of_skew(std::int64_t skew_ms) {
+    if (std::abs(skew_ms) <= wire::site_skew_ms_max) return;
+    reply_.warnings.push_back(fmt::format("The clocks here are {}, so held locks expire at least {} s too {}.",
+                                          skew_ms > 0 ? "ahead" : "behind", std::abs(skew_ms) / 1000,
+                                          skew_ms > 0 ? "early" : "late"));
   }
 
   void take_over(ClusterId site, const wire::Copied& copied) {

@@ -86,11 +86,24 @@ void LocalSite::confirm(const std::string& consumer, const std::vector<wire::Con
   report_to_owners<wire::ConsumerConfirmed>(runner_, consumer, confirmations);
 }
 
-void LocalSite::deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms,
-                        const std::optional<std::vector<ClusterId>>& served) {
-  std::vector<wire::LinkDelivered::Partition> entries;
-  for (const auto& [partition, time_ms] : times_ms) entries.push_back({partition, time_ms});
-  report_to_owners<wire::LinkDelivered>(runner_, source, entries, served);
+void LocalSite::deliver(ClusterId source, const std::vector<wire::LinkDelivered::Partition>& partitions,
+                        const std::optional<wire::Neighbours>& neighbours) {
+  report_to_owners<wire::LinkDelivered>(runner_, source, partitions, neighbours);
+}
+
+void LocalSite::poll() {
+  const port::View& view = runner_.view();
+  progress_.poll(view.ring.policy().sites, view.time.latest.value_or(WallTime()));
+  if (!view.ring.policy().sites.has_other_site()) return;
+  const std::uint64_t now_ms = view.time.earliest.unix_ms;
+  storage::Survey survey{progress_.without_closing_dots(view.ring.partitions_of(runner_.self()), now_ms)};
+  std::erase_if(survey.partitions, [this](PartitionId id) { return recovering_.contains(id); });
+  if (survey.partitions.empty()) return;
+  runner_.store<storage::SurveyAnswer>(std::move(survey), [this, now_ms](const Result<storage::SurveyAnswer>& answer) {
+    if (!answer) return;
+    for (const storage::PartitionSurvey& one : answer->partitions)
+      progress_.add_closing_dots(one.partition, one.seen, now_ms);
+  });
 }
 
 void LocalSite::on_read(const Caller& caller, wire::SiteRead request, Callback<wire::SiteReadReply> then) {
@@ -116,13 +129,15 @@ void LocalSite::on_checkpoint(const Caller& caller, wire::SiteCheckpoint request
     asked.push_back({confirmed.partition, ring.version(confirmed.partition), std::move(confirmed.seen)});
   // A write that was done by this time is at a majority already, so the survey meets it.
   wire::SiteCheckpointReply reply{runner_.view().time.earliest.unix_ms, runner_.moment(runner_.now())};
-  reply.served.emplace();
-  for (const ring::Consumer& consumer : ring.policy().sites.consumers)
-    if (consumer.is_site() && consumer.is_served()) reply.served->push_back(consumer.cluster);
-  survey_replicas(runner_, asked, [reply, then = std::move(then)](std::vector<Surveyed> surveyed) mutable {
-    for (Surveyed& one : surveyed) reply.partitions.push_back({one.partition, std::move(one.by_any)});
-    then(std::move(reply));
-  });
+  reply.neighbours = progress_.neighbours(ring);
+  survey_replicas(runner_, asked,
+                  [reply, sink = caller.site, then = std::move(then)](std::vector<Surveyed> surveyed) mutable {
+                    for (Surveyed& one : surveyed) {
+                      std::erase_if(one.upstream, [&](const wire::Delivery& from) { return from.site == sink; });
+                      reply.partitions.push_back({one.partition, std::move(one.by_any), std::move(one.upstream)});
+                    }
+                    then(std::move(reply));
+                  });
 }
 
 }  // namespace starling::sites

@@ -44,10 +44,10 @@ class LocalSite {
   }
   /// These two update the SiteProgress of all reachable replicas.
   void confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations);
-  void deliver(ClusterId source, const std::map<PartitionId, std::uint64_t>& times_ms,
-               const std::optional<std::vector<ClusterId>>& served);
+  void deliver(ClusterId source, const std::vector<wire::LinkDelivered::Partition>& partitions,
+               const std::optional<wire::Neighbours>& neighbours);
   /// Keeps this node's SiteProgress up to date. Call it about once a second.
-  void poll() { progress_.poll(runner_.ring().policy().sites, runner_.view().time.latest.value_or(WallTime())); }
+  void poll();
 
   /// Returns a number that changes with each durable write at this node. Take it before reading.
   std::uint64_t write_stamp(bool registers_only = false) const { return writes_.stamp(registers_only); }

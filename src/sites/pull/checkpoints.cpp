@@ -43,11 +43,13 @@ void Checkpoints::advance() {
     failure_.reset();
     succeeded_at_ = runner_.now();
   } else if (!std::exchange(is_running_, true)) {
+    extensions_->prepare();
     channel_->local().survey(ids_of(*partitions_), std::bind_front(&Checkpoints::on_surveyed, shared_from_this()));
   }
 }
 
 void Checkpoints::on_surveyed(const std::vector<Surveyed>& surveyed) {
+  extensions_->advance(surveyed);
   std::map<PartitionId, causal::Seen> confirmed;
   std::vector<wire::PartitionRows> offers;
   for (const Surveyed& one : surveyed) {
@@ -80,6 +82,7 @@ wire::SiteCheckpoint Checkpoints::request_for(std::map<PartitionId, causal::Seen
   for (wire::Confirmation& one : progress()) {
     if (!confirmed.contains(one.partition)) continue;
     one.seen = std::move(confirmed.at(one.partition));
+    one.extensions = extensions_->report(one.partition);
     const wire::Moment at_source = partitions_->at(one.partition)->copied.began;
     one.delivered_at = std::exchange(previous, at_source) != at_source ? std::optional(at_source) : std::nullopt;
     request.confirmations.push_back(std::move(one));
@@ -108,12 +111,15 @@ void Checkpoints::on_reply(Instant sent, std::size_t asked, Result<wire::SiteChe
   }
   source_ms_ = reply->time_ms;
   source_asked_at_ = sent;
-  served_ = std::move(reply->served);
+  neighbours_ = std::move(reply->neighbours);
   for (wire::PartitionDots& target : reply->partitions) {
     if (!partitions_->contains(target.partition)) continue;
     Partition& partition = *partitions_->at(target.partition);
     if (planted(Bug::delivered_early)) target.seen = {};
-    partition.targets.add({std::move(target.seen), {reply->time_ms, reply->began, sent, runner_.now()}});
+    // Only the survey after this one is sure to meet the writes of which it tells.
+    auto upstream = std::exchange(partition.upstream, std::move(target.upstream));
+    partition.targets.add(
+        {std::move(target.seen), {reply->time_ms, reply->began, sent, runner_.now(), std::move(upstream)}});
     if (const auto reached = partition.targets.reach({})) deliver(partition, *reached);
   }
   publish_deliveries();
@@ -135,12 +141,15 @@ void Checkpoints::deliver(Partition& partition, const Checkpoint& checkpoint) {
   partition.delivered = checkpoint;
   // The source's clocks may be ahead, and be set back later.
   const port::View& view = runner_.view();
-  unpublished_[partition.id] = std::min(checkpoint.time_ms, view.time.ago((view.now - checkpoint.sent) / 1ms));
+  const std::uint64_t time_ms = std::min(checkpoint.time_ms, view.time.ago((view.now - checkpoint.sent) / 1ms));
+  unpublished_[partition.id] = {partition.id, time_ms, checkpoint.upstream};
   partition.clear_failures();
 }
 
 void Checkpoints::publish_deliveries() {
-  channel_->local().deliver(channel_->source(), std::exchange(unpublished_, {}), served_);
+  std::vector<wire::LinkDelivered::Partition> delivered;
+  for (auto& [id, one] : std::exchange(unpublished_, {})) delivered.push_back(std::move(one));
+  channel_->local().deliver(channel_->source(), delivered, neighbours_);
 }
 
 std::vector<wire::Confirmation> Checkpoints::progress() const {

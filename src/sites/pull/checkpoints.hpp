@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
 #include "sites/homes/service.hpp"
 #include "sites/pull/channel.hpp"
+#include "sites/pull/extensions.hpp"
 #include "sites/pull/partition.hpp"
 
 namespace starling::sites {
@@ -46,13 +48,14 @@ class Checkpoints : public std::enable_shared_from_this<Checkpoints> {
   Runner& runner_;
   std::shared_ptr<const Partitions> partitions_;
   const homes::Service& homes_;
+  std::shared_ptr<ExtensionFinder> extensions_ = std::make_shared<ExtensionFinder>(channel_, partitions_);
 
   bool is_running_{};
-  std::map<PartitionId, std::uint64_t> unpublished_;
+  std::map<PartitionId, wire::LinkDelivered::Partition> unpublished_;
   std::uint64_t source_ms_{};  ///< of the last reply
   Instant source_asked_at_;
-  std::optional<std::vector<ClusterId>> served_;  ///< likewise
-  std::optional<Error> failure_;                  ///< of the last round
+  std::optional<wire::Neighbours> neighbours_;  ///< likewise
+  std::optional<Error> failure_;                ///< of the last round
   Instant succeeded_at_;
 };
 

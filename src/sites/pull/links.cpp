@@ -182,8 +182,12 @@ std::vector<wire::LinkReport> Links::reports(const port::View& view) const {
     wire::LinkReport& report = all.emplace_back(wire::LinkReport{.name = consumer.name, .consumer = true});
     const auto since = unknown_since_.find(consumer.name);
     const Duration unknown_lag = since != unknown_since_.end() ? view.now - since->second : Duration();
-    for (const PartitionId id : pulled_)
+    for (const PartitionId id : pulled_) {
       add_progress(report, progress_of(consumer, id), view.time.earliest.unix_ms, unknown_lag);
+      // The clocks may have been set back since its last confirmation.
+      const Duration silence = view.now - local_.progress().heard_at(consumer.name, id).value_or(view.now);
+      report.lag_ms = std::max<std::uint64_t>(report.lag_ms, silence / 1ms);
+    }
   }
   // A lag from before an absence may only be this node's own, and would suspend a link that works.
   for (wire::LinkReport& report : all) {

@@ -22,7 +22,7 @@ struct SortedRows {
 };
 
 /// Takes the rows that have new manifests out of the page.
-Result<SortedRows> sort_out_rows(wire::PartitionPage& page, const causal::Seen& own, const ring::Ring& ring) {
+Result<SortedRows> sort_out_rows(wire::PartitionPage& page, Partition& partition, const ring::Ring& ring) {
   SortedRows sorted;
   for (wire::Row& row : std::exchange(page.rows, {})) {
     auto key = ring::Key::from_bytes(row.key);
@@ -30,7 +30,8 @@ Result<SortedRows> sort_out_rows(wire::PartitionPage& page, const causal::Seen& 
     if (!key || !object || !ring::holds_plain_values(key->kind) || ring.partition_of(key->token) != page.partition)
       return fail(ErrorCode::malformed, "the other site has sent a row that is invalid or misplaced");
     for (const causal::Sibling& sibling : object->siblings) sorted.dots.add(sibling.dot);
-    const bool is_large = unseen_large_bytes(*object, own) > 0;
+    if (partition.pass_rows) partition.pass_rows->add(key->token, *object);
+    const bool is_large = unseen_large_bytes(*object, partition.position.own()) > 0;
     if (is_large) sorted.large.push_back({*std::move(key), causal::fill(*std::move(object), page.seen)});
     if (!is_large || planted(Bug::manifest_before_chunks)) page.rows.push_back(std::move(row));
   }
@@ -53,8 +54,11 @@ Result<> PageBatch::add(const std::shared_ptr<Partition>& partition, wire::Parti
   if (auto checked = check_fork_mark(page.seen, "the other site"); !checked) return checked;
   const Runner& runner = channel_->local().runner();
   runner.out().count(port::NoticeKind::link_rows, page.rows.size());
-  if (!partition->position.is_in_pass()) partition->pass_bytes = bytes_of(page.rows) + page.bytes_left;
-  auto sorted = sort_out_rows(page, partition->position.own(), runner.ring());
+  if (!partition->position.is_in_pass()) {
+    partition->pass_bytes = bytes_of(page.rows) + page.bytes_left;
+    partition->pass_rows = page.resync_held && partition->is_full() ? std::optional(PassRows()) : std::nullopt;
+  }
+  auto sorted = sort_out_rows(page, *partition, runner.ring());
   if (!sorted) return std::unexpected(sorted.error());
   auto advanced = partition->position.on_page(page, sorted->dots);
   if (!advanced) return std::unexpected(advanced.error());

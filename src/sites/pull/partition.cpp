@@ -25,6 +25,12 @@ void Failures::add(Problem error) {
   last = std::move(error);
 }
 
+void PassRows::add(Token token, const causal::Object& row) {
+  tokens.insert(token);
+  if (tokens.size() > tokens_max) tokens.erase(std::prev(tokens.end()));
+  for (const causal::Sibling& sibling : row.siblings) dots.add(sibling.dot);
+}
+
 void Partition::on_surveyed(causal::Seen own, Instant now) {
   position.set_own(std::move(own));
   if (position.deferred().empty() || is_resyncing()) deferred_since_ = now;

@@ -34,6 +34,16 @@ struct Failures {
   void add(Problem error);
 };
 
+/// The rows of a resync's pass, which a full site may have been unable to store.
+struct PassRows {
+  static constexpr std::size_t tokens_max = 4096;
+
+  std::set<Token> tokens{};  ///< the lowest of them
+  causal::Seen dots{};       ///< of all
+
+  void add(Token token, const causal::Object& row);
+};
+
 /// A puller's state of one partition of one link. It is only in memory: a new puller starts from its replica's `seen`.
 class Partition {
  public:
@@ -56,15 +66,17 @@ class Partition {
 
   // Storing.
   Jobs jobs;
-  std::uint64_t large_bytes{};  ///< of the large values that wait to be copied
-  std::uint32_t resyncs{};      ///< that are read, and not yet compared
+  std::uint64_t large_bytes{};        ///< of the large values that wait to be copied
+  std::uint32_t resyncs{};            ///< that are read, and not yet compared
+  std::optional<PassRows> pass_rows;  ///< of the present pass, if that is a resync which began on a full disk
 
   // Checkpoints.
   Targets targets;
-  Checkpoint delivered;       ///< of the last target that it has reached; all zero until then
-  Checkpoint copying;         ///< that one or an earlier, which the copies of atomic keys have yet to pass
-  Checkpoint copied;          ///< the last one that they have passed too
-  Instant progress_known_at;  ///< when it last had a delivered time for rows and copies, or was taken on
+  std::vector<wire::Delivery> upstream;  ///< of the source's last reply
+  Checkpoint delivered;                  ///< of the last target that it has reached; all zero until then
+  Checkpoint copying;                    ///< that one or an earlier, which the copies of atomic keys have yet to pass
+  Checkpoint copied;                     ///< the last one that they have passed too
+  Instant progress_known_at;             ///< when it last had a delivered time for rows and copies, or was taken on
 
   /// Takes the replica's present `seen`, and doubts the coming dots if they are overdue.
   void on_surveyed(causal::Seen own, Instant now);
@@ -87,6 +99,7 @@ class Partition {
   void on_progress() { failures_ = {}; }
   /// Reports a row that could not be stored. It holds up no other row, and is asked for again once it is overdue.
   void on_stuck(Problem error);
+  bool is_full() const { return stuck_rows_.count > 0 && stuck_rows_.last.code == ErrorCode::disk_full; }
   /// Forgets all failures, because their cause is gone.
   void clear_failures();
 

@@ -21,6 +21,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
         runner_(channel_->local().runner()),
         partition_(std::move(partition)),
         job_(partition_->jobs.begin()),
+        rows_(std::exchange(partition_->pass_rows, std::nullopt)),
         offer_(std::move(pass.offer)),
         absent_(planted(Bug::resync_skipped) ? causal::Seen() : *std::move(pass.absent)) {
     offer_.compared = true;
@@ -52,7 +53,10 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
   void on_surveyed(const Result<storage::SurveyAnswer>& answer) {
     if (!answer) return retry(answer.error());
     compared_to_ = {};
-    if (answer->partitions.at(0).seen.covers(needed_)) return runner_.admit(comparison_work, bind(&ResyncEnd::compare));
+    const causal::Seen& own = answer->partitions.at(0).seen;
+    const bool has_rows = own.covers(needed_);
+    is_partial_ = !has_rows && rows_ && own.covers(offer_.required.without(rows_->dots));
+    if (has_rows || is_partial_) return runner_.admit(comparison_work, bind(&ResyncEnd::compare));
     channel_->local().apply({}, {demand_for(partition_->id, needed_)}, [](const auto&) {});
     retry({ErrorCode::unavailable, "some rows of a resync have not arrived"});
   }
@@ -65,8 +69,12 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
     const storage::RemainingKeys keys{id, runner_.ring().first_token(id), runner_.ring().last_token(id), compared_to_};
     const std::uint64_t hlc = runner_.view().time.earliest.unix_ms << 16;
     if (hlc == 0) return retry({ErrorCode::unavailable, "this node has not checked its clock yet"});
-    runner_.store<storage::DeleteAbsentAnswer>(storage::DeleteAbsent{keys, absent_, hlc},
-                                               bind(&ResyncEnd::on_compared));
+    storage::DeleteAbsent command{keys, absent_, hlc};
+    if (is_partial_) {
+      command.skipped.assign(rows_->tokens.begin(), rows_->tokens.end());
+      if (command.skipped.size() == PassRows::tokens_max) command.keys.last = command.skipped.back();
+    }
+    runner_.store<storage::DeleteAbsentAnswer>(std::move(command), bind(&ResyncEnd::on_compared));
   }
 
   void on_compared(Result<storage::DeleteAbsentAnswer> answer) {
@@ -75,7 +83,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
     compared_to_ = std::move(answer->complete_to);
     wire::PartitionRows page{partition_->id};
     for (storage::UnseenRow& row : answer->rows) page.rows.push_back({std::move(row.key.bytes), std::move(row.object)});
-    if (compared_to_.bytes.empty()) page.offer = offer_;
+    if (compared_to_.bytes.empty() && !is_partial_) page.offer = offer_;
     if (page.rows.empty() && !page.offer) return on_applied({});
     // The tombstones come from no other site, so all links must carry them.
     channel_->local().apply(ClusterId(), {page}, bind(&ResyncEnd::on_applied));
@@ -85,6 +93,7 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
     // A replica also refuses the offer if it has received a value behind the comparison.
     if (!failed.empty()) return retry(failed.front().error);
     if (!compared_to_.bytes.empty()) return runner_.admit(comparison_work, bind(&ResyncEnd::compare));
+    if (is_partial_) return give_up();
     runner_.out().notice(port::NoticeKind::link_resynced);
     finish();
   }
@@ -109,10 +118,12 @@ class ResyncEnd : public std::enable_shared_from_this<ResyncEnd> {
   Runner& runner_;
   std::shared_ptr<Partition> partition_;
   std::uint64_t job_;
+  std::optional<PassRows> rows_;
   causal::Offer offer_;
   causal::Seen absent_;
   causal::Seen needed_;  ///< before the comparison can begin
   ring::Key compared_to_;
+  bool is_partial_{};  ///< it leaves out the keys of `rows_`, and ends without an offer
   int attempts_{};
 };
 

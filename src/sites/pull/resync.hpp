@@ -12,6 +12,9 @@ namespace starling::sites {
 ///
 /// The deletes are tombstones of this site. If the values were only dropped, the other replicas would take them for
 /// lost rows, and send them back.
+///
+/// A full site cannot store the pass's rows until it has these deletes. It deletes the values of the other keys, and
+/// makes no offer, so that a later pass repeats the resync.
 void finish_resync(std::shared_ptr<Channel> channel, std::shared_ptr<Partition> partition, FinishedPass pass);
 
 }  // namespace starling::sites

@@ -19,7 +19,7 @@ std::optional<Checkpoint> Targets::reach(const causal::Seen& seen) {
   const auto reached =
       std::find_if(targets_.rbegin(), targets_.rend(), [&](const Target& one) { return seen.covers(one.dots); });
   if (reached == targets_.rend()) return std::nullopt;
-  const Checkpoint checkpoint = reached->checkpoint;
+  Checkpoint checkpoint = std::move(reached->checkpoint);
   targets_.erase(targets_.begin(), reached.base());
   return checkpoint;
 }

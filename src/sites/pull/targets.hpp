@@ -14,8 +14,9 @@ namespace starling::sites {
 struct Checkpoint {
   std::uint64_t time_ms{};  ///< these two as in wire::SiteCheckpointReply
   wire::Moment began{};
-  Instant sent{};      ///< by the puller's clock, before it was taken
-  Instant received{};  ///< and after
+  Instant sent{};                          ///< by the puller's clock, before it was taken
+  Instant received{};                      ///< and after
+  std::vector<wire::Delivery> upstream{};  ///< what the source had got from other sites before
 };
 
 /// The checkpoints of one partition that the sink has yet to reach.

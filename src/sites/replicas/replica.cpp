@@ -183,7 +183,8 @@ void Replica::on_confirmed(NodeId, wire::ConsumerConfirmed report, const Callbac
   if (runner_.ring().policy().sites.find_consumer(report.consumer) != nullptr)
     for (wire::Confirmation& confirmation : report.confirmations)
       if (check_owner(confirmation.partition))
-        progress_.confirm(report.consumer, std::move(confirmation), runner_.view().time.earliest.unix_ms);
+        progress_.confirm(report.consumer, std::move(confirmation), runner_.now(),
+                          runner_.view().time.earliest.unix_ms);
   then(wire::Acknowledged{});
 }
 
@@ -193,13 +194,14 @@ void Replica::on_survey(NodeId, wire::ReplicaSurvey request, Callback<wire::Repl
   std::erase_if(request.partitions, [&](const auto& one) { return !check_complete(one.partition, one.version); });
   storage::Survey command;
   for (const auto& one : request.partitions) command.partitions.push_back(one.partition);
-  auto respond = [asked = std::move(request.partitions),
+  auto respond = [this, asked = std::move(request.partitions),
                   then = std::move(then)](const Result<storage::SurveyAnswer>& answer) {
     if (!answer) return then(std::unexpected(answer.error()));
     wire::ReplicaSurveyReply reply;
     for (std::size_t i = 0; i < asked.size(); ++i)
       if (const storage::PartitionSurvey& found = answer->partitions[i]; !found.recovering && !found.damaged)
-        reply.partitions.push_back({found.partition, reported_dots(found.seen, asked[i].known)});
+        reply.partitions.push_back({found.partition, reported_dots(found.seen, asked[i].known),
+                                    progress_.deliveries(runner_.ring(), found.partition)});
     then(std::move(reply));
   };
   runner_.store<storage::SurveyAnswer>(std::move(command), std::move(respond));
@@ -254,9 +256,9 @@ void Replica::note_behind(NodeId puller, PartitionId partition) {
 
 void Replica::on_delivered(NodeId, const wire::LinkDelivered& report, const Callback<wire::Acknowledged>& then) {
   if (runner_.ring().policy().sites.find_link(report.source) == nullptr) return then(wire::Acknowledged{});
-  if (report.served) progress_.set_served(report.source, *report.served);
-  for (const auto& [partition, time_ms] : report.partitions)
-    if (check_owner(partition)) progress_.deliver(report.source, partition, time_ms);
+  if (report.neighbours) progress_.set_neighbours(report.source, *report.neighbours);
+  for (const auto& [partition, time_ms, upstream] : report.partitions)
+    if (check_owner(partition)) progress_.deliver(report.source, partition, time_ms, upstream);
   then(wire::Acknowledged{});
 }
 

@@ -17,6 +17,7 @@ struct SurveyRound {
   struct Tally {
     std::size_t majority{};
     std::vector<causal::Seen> answers;
+    std::vector<wire::Delivery> upstream;
 
     bool suffices() const { return answers.size() >= majority; }
   };
@@ -25,9 +26,12 @@ struct SurveyRound {
   std::function<void(std::vector<Surveyed>)> then;
 
   void add(wire::ReplicaSurveyReply reply) {
-    for (wire::PartitionDots& dots : reply.partitions)
-      if (const auto tally = tallies.find(dots.partition); tally != tallies.end())
-        tally->second.answers.push_back(std::move(dots.seen));
+    for (wire::PartitionDots& dots : reply.partitions) {
+      const auto tally = tallies.find(dots.partition);
+      if (tally == tallies.end()) continue;
+      tally->second.answers.push_back(std::move(dots.seen));
+      if (!dots.upstream.empty()) tally->second.upstream = std::move(dots.upstream);
+    }
   }
 
   bool has_majorities() const {
@@ -39,7 +43,8 @@ struct SurveyRound {
     std::vector<Surveyed> results;
     for (const auto& [partition, tally] : std::exchange(tallies, {}))
       if (tally.suffices())
-        results.push_back({partition, common_dots(tally.answers, 1), common_dots(tally.answers, tally.majority)});
+        results.push_back(
+            {partition, common_dots(tally.answers, 1), common_dots(tally.answers, tally.majority), tally.upstream});
     std::exchange(then, nullptr)(std::move(results));
   }
 };

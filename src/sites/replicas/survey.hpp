@@ -13,8 +13,9 @@ namespace starling::sites {
 /// The `seen` of a partition's complete replicas, abbreviated.
 struct Surveyed {
   PartitionId partition;
-  causal::Seen by_any;       ///< has every write that a majority had acknowledged before the survey
-  causal::Seen by_majority;  ///< the dots that a majority of the replicas has
+  causal::Seen by_any;                     ///< has every write that a majority had acknowledged before the survey
+  causal::Seen by_majority;                ///< the dots that a majority of the replicas has
+  std::vector<wire::Delivery> upstream{};  ///< as one of the replicas knows them
 };
 
 /// The most gaps that an actor has in a surveyed set.

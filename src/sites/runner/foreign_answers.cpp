@@ -39,6 +39,14 @@ void tame(wire::SiteChangesReply& reply) {
     if (page.error) tame(page.error->message);
 }
 
+void tame(wire::SiteCheckpointReply& reply) {
+  constexpr std::size_t sites_max = 256;
+  if (reply.neighbours && std::max(reply.neighbours->served.size(), reply.neighbours->upstream.size()) > sites_max)
+    reply.neighbours.reset();
+  for (wire::PartitionDots& one : reply.partitions)
+    if (one.upstream.size() > sites_max) one.upstream.clear();
+}
+
 void tame(wire::SiteHelloReply& reply) {
   tame(reply.consumer, ring::user_name_bytes_max);
   std::erase_if(reply.buckets, [](const auto& rules) { return rules.bucket.size() > ring::bucket_bytes_max; });

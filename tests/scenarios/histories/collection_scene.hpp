@@ -58,7 +58,7 @@ struct CollectionScene : HistoryScene {
   /// Lets all watches catch up, and returns the violations of the whole run.
   std::vector<Violation> conclude() {
     Verdict found;
-    collections.verify(10s, found);
+    collections.verify(10s, {}, found);
     return judge(collections.queries(), std::move(found));
   }
 

@@ -186,6 +186,19 @@ std::vector<Violation> touch_during_suspension() {
   return scene.judge();
 }
 
+std::vector<Violation> touch_at_standby() {
+  DistantSites scene(2);
+  scene.demand(scene.link({0, 1}));
+  scene.run(0, {.kind = Op::Kind::put, .key = 1, .ttl = 20s});
+  scene.run_for(1s);
+  scene.wait_all();
+  scene.run_for(1s);
+  scene.run(1, {.kind = Op::Kind::touch, .key = 1, .ttl = 1h});
+  scene.run_for(1min);
+  scene.get(1, 1);
+  return scene.violations();
+}
+
 Result<port::AtomicReply> operate(SitesScene& scene, SiteIndex at, wire::AtomicOperation operation) {
   return scene.request<port::AtomicReply>(
       at, port::AtomicRequest{ring::Key::make_atomic("b", "k").value(), std::move(operation)});
@@ -346,12 +359,13 @@ std::vector<Violation> atomic_delete_during_suspension() {
 
 std::vector<Violation> promotion_under_writes() {
   LinkedPair scene;
-  scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("key0") ? 1s : 0s; };
+  scene.wan().delay_of_answer = [](BytesView answer) { return answer.contains("key0") ? 2s : 0s; };
   bool has_moved = false;
-  scene.homes.promote(1, false, [&](const Result<>& result) {
+  const auto on_moved = [&](const Result<>& result) {
     scene.demand(result);
     has_moved = true;
-  });
+  };
+  scene.homes.promote(1, false, on_moved, /*timeout=*/std::nullopt);
   for (; !has_moved; scene.run_for(50ms)) scene.put_atomic(0);
   scene.homes.run(1, {.kind = AtomicOp::Kind::put, .if_version = 0});
   return scene.judge();
@@ -400,6 +414,7 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::reaped_before_confirmed, "cost", "a key is deleted during a long cut", delete_during_long_cut},
     {Bug::expired_before_delivered, "expiry", "a session is extended during a cut", touch_during_cut},
     {Bug::expired_while_suspended, "expiry", "a session is extended during a suspension", touch_during_suspension},
+    {Bug::extension_ignored, "expiry", "a session is extended at a one-way standby", touch_at_standby},
     {Bug::copy_expires_itself, "copies", "the clocks of a standby are ahead for a while", clock_excursion_at_copy},
     {Bug::receipts_not_copied, "homes", "a write is retried at the new home", retry_at_new_home},
     {Bug::resync_skipped, "crossing", "tombstones are reaped during a suspension", writes_during_suspension},

@@ -46,6 +46,18 @@ TEST_CASE("a join removes an expired value from another replica, and leaves its 
   CHECK(next_expiry(swept) == 0);
 }
 
+TEST_CASE("a value that must wait holds back its winner, but not its losers") {
+  for (const std::string waiting : {"loser", "winner"}) {
+    Object object;
+    append(object, {.flags = overwrite_flag, .hlc = 1, .value = "loser", .expires = 100});
+    append(object, {.flags = overwrite_flag, .hlc = 2, .value = "winner", .expires = 100});
+    remove_expired(
+        object, [&](const Sibling& value) { return value.value == waiting ? 0U : 100U; }, false);
+    CHECK(object.siblings.size() == (waiting == "loser" ? 2 : 1));
+    CHECK(shown_at(object, 0) == "winner");
+  }
+}
+
 TEST_CASE("overwrites compete with each other, and in a latest bucket with plain values") {
   Object object;
   append(object, {.flags = overwrite_flag, .hlc = 3, .value = "w", .expires = 100});

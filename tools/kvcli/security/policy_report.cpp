@@ -24,6 +24,7 @@ void print_policy_report(const Session& session, const api::PolicyReport& report
                          const documents::PolicySubject& subject) {
   session.settings.format == Format::json ? print_as<documents::PolicyReport>(subject, report) : print_line(summary);
   std::fflush(stdout);
+  for (const std::string& warning : report.warnings) say("Warning: " + warning);
   say_unaware(report);
 }
 
