@@ -225,12 +225,12 @@ Dump ClusterRun::recover() {
   return end;
 }
 
-void ClusterRun::verify() {
+void ClusterRun::verify(const std::vector<World*>& other_sites) {
   if (maintenance_) maintenance_->verify();
   files_.verify();
-  expiring_.verify(config_.recovery, plain_);
+  expiring_.verify(config_.recovery, other_sites, plain_);
   admins_.verify(config_.recovery);
-  collections_.verify(config_.recovery, plain_);
+  collections_.verify(config_.recovery, other_sites, plain_);
   atomics_.verify(config_.recovery);
   if (config_.http) fetches_.verify(conditions_.clocks());
   if (config_.feed) feed_.verify(config_.recovery, conditions_.clocks());

@@ -56,7 +56,7 @@ class ClusterRun {
   /// Demands that the replicas converge and serve every key. Returns what they then hold.
   Dump recover();
   /// Makes the last checks of each kind of client.
-  void verify();
+  void verify(const std::vector<World*>& other_sites);
   /// Adds what the checker must know of this cluster.
   void describe(Ending& ending, Queries& queries);
   /// Adds the monitors' violations to the findings, and their counts to the result.

@@ -39,8 +39,9 @@ bool remove_awaited(World& world) {
   for (HostIndex host = 0; host < world.hosts() && !removal.nodes.empty(); ++host) {
     const auto reply = world.host(host).ready() ? world.ask(host, port::StatusRequest{}) : std::nullopt;
     const auto* status = reply ? std::get_if<port::StatusReply>(&*reply) : nullptr;
-    if (status != nullptr && std::ranges::any_of(status->problems, advises_it))
-      return world.ask(host, removal).has_value();
+    if (status == nullptr || std::ranges::none_of(status->problems, advises_it)) continue;
+    world.ask(host, removal);
+    return true;
   }
   return false;
 }
@@ -53,7 +54,10 @@ Recovery::Recovery(World& world, Clients& clients, const History& history, const
 bool Recovery::reunite() {
   if ((config_.ring_changes || has_lost_joiner(world_)) && !settle()) return false;
   if (!find_each_other()) return false;
-  return is_reunited_ = !remove_awaited(world_) || (settle() && find_each_other());
+  // A removal may have to wait for the abort of a change that is stuck.
+  for (int attempt = 0; attempt < 2 && remove_awaited(world_); ++attempt)
+    if (!settle() || !find_each_other()) return false;
+  return is_reunited_ = true;
 }
 
 Dump Recovery::run(const std::function<void()>& before_writes) {

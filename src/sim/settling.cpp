@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "ring/change.hpp"
 #include "ring/next_assignment.hpp"
 #include "sim/world/rings.hpp"
 
@@ -24,6 +25,14 @@ bool nothing_to_do(const ring::Ring& ring) {
   if (!ring.settled() || !all_active) return false;
   const auto next = ring::next_assignment(ring, members);
   return next && *next == ring.parts().present;
+}
+
+/// A copied directory whose members are all gone waits a minute for them (recovery/boot_id_check.cpp).
+bool is_any_starting(World& world) {
+  for (HostIndex host = 0; host < world.hosts(); ++host)
+    if (world.in_service(host) && world.host(host).up() && ring_at(world, host) && !world.host(host).ready())
+      return true;
+  return false;
 }
 
 /// Follows the advice of the status for joins that are held.
@@ -51,7 +60,8 @@ port::ChangeRequest forced_removal_of_the_lost(World& world, const ring::Ring& r
 
 std::optional<Violation> Settling::run() {
   moved_ = world_.now();
-  bool aborted = false, forced = false, identified = false;
+  int aborts = 0;
+  bool forced = false, identified = false, awaited_start = false;
   while (!look()) {
     world_.run_for(check_every);
     if (world_.now() < moved_ + patience_) continue;
@@ -65,6 +75,10 @@ std::optional<Violation> Settling::run() {
     const std::string why = blocker();
     const std::string state = fmt::format("the ring of epoch {} is {} and gets no further: {}", newest_->epoch().value,
                                           newest_->settled() ? "settled" : "not settled", why);
+    if (why.empty() && is_any_starting(world_) && !std::exchange(awaited_start, true)) {
+      moved_ = world_.now();
+      continue;
+    }
     if (why.empty()) return Violation{"liveness", state + "nobody says why", {}};
     if (newest_->settled()) break;  // the next change waits for a node, and says so
     if (!forced && remove_lost_by_force()) {
@@ -72,8 +86,9 @@ std::optional<Violation> Settling::run() {
       moved_ = world_.now();
       continue;
     }
-    if (std::exchange(aborted, true) || newest_->stage() == ring::Stage::read_new)
-      return Violation{"liveness", state, {}};
+    // An abort makes way for a join that has been waiting, which the same lost node then holds up.
+    const int aborts_max = why.contains("waits for a recovery") ? 2 : 1;
+    if (++aborts > aborts_max || newest_->stage() == ring::Stage::read_new) return Violation{"liveness", state, {}};
     abort();
     moved_ = world_.now();
   }
@@ -89,7 +104,7 @@ bool Settling::look() {
     world_.start_all();
     return false;
   }
-  if (!newest_ || ring->epoch() != newest_->epoch()) moved_ = world_.now();
+  if (!newest_ || !ring::same_placement(*ring, *newest_)) moved_ = world_.now();
   newest_ = std::move(ring);
   start_whoever_should_run(*newest_);
   if (!at_rest(*newest_))

@@ -135,7 +135,12 @@ class Trial {
     if (links_ && is_sound()) exchange();
     result_.recovered_in = world().now() - healed_at;
     if (!is_sound()) return;
-    for (ClusterRun& cluster : clusters_) cluster.verify();
+    for (ClusterRun& cluster : clusters_) {
+      std::vector<World*> other_sites;
+      for (ClusterRun& other : clusters_)
+        if (&other != &cluster) other_sites.push_back(&other.world());
+      cluster.verify(other_sites);
+    }
     if (links_) links_->verify();
   }
 

@@ -76,6 +76,7 @@ test('saving a failure', python, args: [files('saving_test.py'), kvsim], suite: 
 # Failures that `kvsim --save` has recorded, with their modules.
 foreach name, module : {
   'atomic-rows-under-two-rings': 'sim',
+  'restored-node-unknown-to-a-new-member': 'membership',
 }
   test('saved ' + name.replace('-', ' '), kvsim, args: ['--scenario', files('saved' / name + '.ini')], timeout: 900,
     suite: ['scenarios', 'deep', 'required', module])
@@ -99,6 +100,11 @@ foreach name, arguments : {
   # A takeover waits for a second emptied member, and the abort that frees that one ends the takeover too.
   'an aborted takeover is started again': ['--seed', '1798790000714', '--ring-changes', 'never', '--backups', '--data-model',
     '--lost-state', '--maintenance', '--only', 'none', '--stop-after', '14218ms'],
+  # A recovering replica waits for a lost member, whose successor is lost too before any gossip has told of it.
+  'a member that nobody has heard of can be removed': ['--seed', '2030000001064', '--engine', 'sqlite', '--data-model', '--machines',
+    '--http', '--only', '0,2,15,16,17,20,23,26'],
+  # The reads that a disk has refused must not come back as Paxos rounds.
+  'atomic reads recover from overload on long links': ['--seed', '2030000003232', '--pressure'],
   # A node is started on a full disk from a copy of its wiped directory, in the same instant in which it is killed.
   'an empty directory on a full disk is no unexplained exit': ['--seed', '1798770002006', '--nodes', '3', '--data-model', '--lost-state',
     '--only', '3,4,6,7', '--stop-after', '7968ms'],

@@ -9,8 +9,13 @@ namespace {
 /// Returns whether a site may have acted on a deadline without waiting for `write`, and the read may reflect that.
 bool may_be_outrun(const KeyHistory& key, OpId write, Instant deadline, const Op& read, Exemptions allowed) {
   if (key.linkage().may_be_undone(key.op(write), read.ended, allowed)) return true;
+  // A site learns of a touch even if it can never receive it.
+  const auto waits = [&](Route route) {
+    return key.linkage().is_awaited(route, deadline, read.ended) &&
+           (key.op(write).kind == Op::Kind::touch || key.linkage().leads(route));
+  };
   for (SiteIndex site = 0; site < key.sites(); ++site)
-    if (site != key.op(write).site && !key.linkage().is_awaited({key.op(write).site, site}, deadline, read.ended) &&
+    if (site != key.op(write).site && !waits({key.op(write).site, site}) &&
         key.linkage().earliest_arrival({site, read.site}, deadline) <= read.ended &&
         !key.majority_knows(write, site, deadline, read.ended, allowed))
       return true;

@@ -22,8 +22,13 @@ Instant Linkage::earliest_arrival(Route route, Instant event) const {
 }
 
 bool Linkage::is_awaited(Route route, Instant since, Instant until) const {
-  return std::ranges::any_of(
-      awaited, [&](const Period& one) { return one.route == route && one.since <= since && until <= one.until; });
+  constexpr Duration report_delay_max = 10s;
+  const auto exists = [&](Route link, Instant from) {
+    return std::ranges::any_of(
+        awaited, [&](const Period& one) { return one.route == link && one.since <= from && until <= one.until; });
+  };
+  return exists(route, since) ||
+         std::ranges::all_of(links, [&](Route link) { return exists(link, since - report_delay_max); });
 }
 
 Instant Linkage::exchanged_by(Instant event) const {

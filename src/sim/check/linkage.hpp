@@ -34,7 +34,7 @@ struct Linkage {
   /// pass through other sites.
   Instant earliest_arrival(Route route, Instant event) const;
   bool leads(Route route) const { return earliest_arrival(route, {}) != unbounded; }
-  /// Returns whether expiry at `route.to` waited for the writes of `route.from` throughout this interval.
+  /// Returns whether expiry at `route.to` waited for the touches of `route.from` throughout this interval.
   bool is_awaited(Route route, Instant since, Instant until) const;
   /// Returns when each link has completed a wait that began after the event, or `unbounded`.
   Instant exchanged_by(Instant event) const;

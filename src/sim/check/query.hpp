@@ -53,6 +53,7 @@ struct Query {
     Bytes name;
     std::vector<Bytes> missing{};  ///< values
     bool has_extra{};
+    std::vector<Bytes> extra{};  ///< values, unless the watch shows only names
   };
   std::vector<Difference> wrong_in_copy() const;
 };

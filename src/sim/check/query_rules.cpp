@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "sim/check/deadlines.hpp"
@@ -138,7 +139,22 @@ class QueryCheck {
     }
   }
 
-  /// Nothing excuses a value that stays in the copy although it is gone.
+  /// A watch reports an expiry when its site removes the value. After a touch at a one-way standby, that waits for
+  /// the later of the two sites' deadlines.
+  bool is_kept_for_standby(const KeyHistory& key, const Query::Difference& wrong) const {
+    const Op& watch = request(query_.pages.back());
+    const auto never_arrives = [&](OpId touch) {
+      const auto lacks_it = [&](SiteIndex site) { return !key.linkage().leads({key.op(touch).site, site}); };
+      return std::ranges::any_of(std::views::iota(SiteIndex{0}, key.sites()), lacks_it);
+    };
+    return std::ranges::any_of(key.touches(), never_arrives) &&
+           std::ranges::all_of(wrong.extra, [&](const Bytes& value) {
+             const auto put = history_.writer_of(key.key(), value);
+             return put && may_have_expired(key, *put, watch, Exemptions::all());
+           });
+  }
+
+  /// Nothing excuses a value that stays in the copy although it is gone from the site.
   void judge_copy(const KeyHistories& keys) {
     verdict_.coverage.judge(rule());
     for (const Query::Difference& wrong : query_.wrong_in_copy()) {
@@ -146,7 +162,8 @@ class QueryCheck {
       const char* fault =
           wrong.has_extra ? "has caught up, and keeps a value that is gone" : "has caught up, and lacks a value";
       demand(key.key(), query_.pages.back(), fault, [&](Exemptions allowed) {
-        return !wrong.has_extra && std::ranges::all_of(wrong.missing, [&](const Bytes& value) {
+        const bool keeps_value = wrong.has_extra && !is_kept_for_standby(key, wrong);
+        return !keeps_value && std::ranges::all_of(wrong.missing, [&](const Bytes& value) {
           const auto put = history_.writer_of(key.key(), value);
           return put && may_miss(key, *put, allowed);
         });
@@ -226,13 +243,14 @@ std::vector<Query::Difference> Query::wrong_in_copy() const {
     Difference difference{item.name, item.values};
     if (own)
       for (const Bytes& value : own.mapped().values) {
-        difference.has_extra |= std::ranges::count(item.values, value) == 0;
+        if (std::ranges::count(item.values, value) == 0) difference.extra.push_back(value);
         std::erase(difference.missing, value);
       }
+    difference.has_extra = !difference.extra.empty();
     if (difference.has_extra || !difference.missing.empty()) wrong.push_back(std::move(difference));
   }
   for (const auto& [name, item] : copy)
-    if (!item.deleted) wrong.push_back({.name = name, .has_extra = true});
+    if (!item.deleted) wrong.push_back({.name = name, .has_extra = true, .extra = item.values});
   return wrong;
 }
 

@@ -96,7 +96,8 @@ Fault site_clock(Choices& choices) {
 
 Fault full_site() {
   const auto ail = [](Ailment ailment, World& world) {
-    for (HostIndex host = 0; host < world.hosts(); ++host) world.host(host).disk().ail(ailment);
+    for (HostIndex host = 0; host < world.hosts(); ++host)
+      if (ailment == Ailment::none || world.in_service(host)) world.host(host).disk().ail(ailment);
   };
   return {.what = "all disks are full",
           .mended = "they have space again",

@@ -14,7 +14,9 @@ constexpr Duration watch_timeout = 200ms;
 
 AtomicAnswer answer_to(const AtomicOp& op, const port::AtomicReply& reply) {
   AtomicAnswer answer{.applied = reply.applied, .found = reply.found(), .version = reply.version};
-  if (reply.found() && !(reply.applied && op.kind == AtomicOp::Kind::put)) answer.value = reply.value;
+  // The gateway shows no value for these either.
+  const bool hides_value = op.kind == (reply.applied ? AtomicOp::Kind::put : AtomicOp::Kind::add);
+  if (reply.found() && !hides_value) answer.value = reply.value;
   if (!reply.applied) answer.expires = reply.ttl_ms != 0;
   return answer;
 }

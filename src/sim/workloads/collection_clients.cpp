@@ -230,14 +230,14 @@ std::optional<std::string> CollectionClients::complete_copy(Query& watch, Durati
   }
 }
 
-void CollectionClients::verify(Duration within, Verdict& verdict) {
+void CollectionClients::verify(Duration within, const std::vector<World*>& other_sites, Verdict& verdict) {
   if (queries_.empty() || ready_hosts().empty()) return;
   for (Query& query : queries_)
     if (const auto fault = query.kind == Ranged::watch ? complete_copy(query, within) : std::nullopt)
       verdict.report("watches", query.keys.begin()->second, *fault, {history_.ops.size() - 1});
   for (const HostIndex host : ready_hosts())
     for (const KeyUse use : {overwritten, with_siblings}) await_page(open({.client = Clients::no_habits}, use), host);
-  writers_.verify(within, verdict);
+  writers_.verify(within, other_sites, verdict);
 }
 
 }  // namespace starling::sim

@@ -23,7 +23,7 @@ class CollectionClients {
 
   void start(Instant until, bool only_majorities = false);
   /// Call it once the cluster has recovered. Lets each watch catch up, and reads both collections.
-  void verify(Duration within, Verdict& verdict);
+  void verify(Duration within, const std::vector<World*>& other_sites, Verdict& verdict);
 
   /// Records a new query of the collection that has the items of this use.
   Query& open(Query query, KeyUse use = with_siblings);

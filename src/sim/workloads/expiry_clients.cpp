@@ -12,6 +12,34 @@ namespace {
 constexpr std::size_t expiry_clients = 3;
 constexpr std::int64_t turns_per_set = 12;
 
+std::vector<causal::Object> stored_rows(World& world, const ring::Key& key) {
+  std::vector<causal::Object> rows;
+  const auto ring = ring_of(world);
+  for (HostIndex host = 0; ring && host < world.hosts(); ++host) {
+    const PartitionId partition = ring->partition_of(key.token);
+    if (!world.host(host).ready() || !ring->owns(world.host(host).id(), partition)) continue;
+    if (const auto row = world.host(host).disk().look(storage::Get{partition, key}))
+      rows.push_back(std::get<storage::GetAnswer>(*row).object);
+  }
+  return rows;
+}
+
+/// Returns whether a value of the row lives beyond `due` at the site, because only one of the two has a touch.
+bool has_extended(World& site, const ring::Key& key, const causal::Object& row, WallTime due) {
+  const auto has_other_touch = [](const causal::Object& one, const causal::Object& other) {
+    return std::ranges::any_of(one.siblings, [&](const causal::Sibling& sibling) {
+      return causal::is_touch(sibling) && !other.context.covers(sibling.dot);
+    });
+  };
+  return std::ranges::any_of(stored_rows(site, key), [&](const causal::Object& theirs) {
+    const auto lives_on = [&](const causal::Sibling& one) {
+      return causal::is_value(one) && row.find(one.dot) != nullptr && !causal::has_expired(theirs, one, due.unix_ms);
+    };
+    return (has_other_touch(theirs, row) || has_other_touch(row, theirs)) &&
+           std::ranges::any_of(theirs.siblings, lives_on);
+  });
+}
+
 }  // namespace
 
 void ExpiryClients::start(Instant until, bool only_majorities) {
@@ -77,28 +105,24 @@ Op ExpiryClients::draw_write(std::size_t client, std::size_t key) {
   return op;
 }
 
-std::optional<std::size_t> ExpiryClients::find_expired_row(const ring::Ring& ring, WallTime due) {
+std::optional<std::size_t> ExpiryClients::find_expired_row(WallTime due, const std::vector<World*>& other_sites) {
   for (const std::size_t number : keys_) {
-    const ring::Key key = plain_key(number);
-    const PartitionId partition = ring.partition_of(key.token);
-    for (HostIndex host = 0; host < world_.hosts(); ++host) {
-      if (!world_.host(host).ready() || !ring.owns(world_.host(host).id(), partition)) continue;
-      const auto row = world_.host(host).disk().look(storage::Get{partition, key});
-      const std::uint64_t expiry = row ? causal::next_expiry(std::get<storage::GetAnswer>(*row).object) : 0;
-      if (expiry != 0 && expiry <= due.unix_ms) return number;
+    for (const causal::Object& row : stored_rows(world_, plain_key(number))) {
+      const std::uint64_t expiry = causal::next_expiry(row);
+      const auto extends = [&](World* site) { return has_extended(*site, plain_key(number), row, due); };
+      if (expiry != 0 && expiry <= due.unix_ms && std::ranges::none_of(other_sites, extends)) return number;
     }
   }
   return std::nullopt;
 }
 
-void ExpiryClients::verify(Duration within, Verdict& verdict) {
-  const auto ring = keys_.empty() ? std::nullopt : ring_of(world_);
-  if (!ring) return;
+void ExpiryClients::verify(Duration within, const std::vector<World*>& other_sites, Verdict& verdict) {
+  if (keys_.empty() || !ring_of(world_)) return;
   const WallTime due = world_.host(0).clock().wall();
-  for (const Instant end = world_.now() + within; world_.now() < end && find_expired_row(*ring, due);)
+  for (const Instant end = world_.now() + within; world_.now() < end && find_expired_row(due, other_sites);)
     world_.run_for(1s);
   verdict.coverage.judge("nothing left", keys_.size());
-  if (const auto key = find_expired_row(*ring, due))
+  if (const auto key = find_expired_row(due, other_sites))
     verdict.report("nothing left", *key, "a replica still stores a value long after its deadline");
   for (const std::size_t key : keys_)
     clients_.get(Clients::no_habits, clients_.draw_host(Clients::no_habits), key, Op::Strength::majority);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <set>
+#include <vector>
 
 #include "sim/check/violation.hpp"
 #include "sim/workloads/clients.hpp"
@@ -21,7 +22,8 @@ class ExpiryClients {
 
   void start(Instant until, bool only_majorities = false);
   /// Call it once the cluster has recovered. Checks that expired rows leave the disks, and reads every key.
-  void verify(Duration within, Verdict& verdict);
+  /// A row may stay for a value that lives on at one of the `other_sites`.
+  void verify(Duration within, const std::vector<World*>& other_sites, Verdict& verdict);
 
   Op draw_write(std::size_t client, std::size_t key);
   Op::Strength draw_strength();
@@ -30,7 +32,7 @@ class ExpiryClients {
   void schedule(std::size_t client);
   void act(std::size_t client);
   /// Returns a key that some replica still stores although it expired before `due`.
-  std::optional<std::size_t> find_expired_row(const ring::Ring& ring, WallTime due);
+  std::optional<std::size_t> find_expired_row(WallTime due, const std::vector<World*>& other_sites);
 
   World& world_;
   Clients& clients_;

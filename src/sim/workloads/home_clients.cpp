@@ -49,7 +49,7 @@ AtomicOp HomeClients::run(SiteIndex site, AtomicOp op) {
   return clients_[site].history()[id];
 }
 
-void HomeClients::promote(SiteIndex site, bool force, const LinkedWorlds::Done& done) {
+void HomeClients::promote(SiteIndex site, bool force, const LinkedWorlds::Done& done, std::optional<Duration> timeout) {
   promotions_.push_back({site, worlds_.now(), force});
   const auto on_reply = [this, done, index = promotions_.size() - 1](const Result<port::ClientReply>& reply) {
     if (!reply) return done(std::unexpected(reply.error()));
@@ -58,7 +58,7 @@ void HomeClients::promote(SiteIndex site, bool force, const LinkedWorlds::Done& 
     if (promoted.changed) promotions_[index].moved_by = worlds_.now();
     done({});
   };
-  worlds_.ask(site, port::PromoteRequest{.buckets = {Bytes(bucket)}, .force = force, .timeout = 20s}, on_reply);
+  worlds_.ask(site, port::PromoteRequest{.buckets = {Bytes(bucket)}, .force = force, .timeout = timeout}, on_reply);
 }
 
 Result<> HomeClients::compare(Route route) {

@@ -24,7 +24,7 @@ class HomeClients {
   void start(Instant until, std::size_t writing_sites);
   /// Runs one operation to its end. A put gets a value of its own.
   AtomicOp run(SiteIndex site, AtomicOp op);
-  void promote(SiteIndex site, bool force, const LinkedWorlds::Done& done);
+  void promote(SiteIndex site, bool force, const LinkedWorlds::Done& done, std::optional<Duration> timeout = 20s);
   const std::vector<Promotion>& promotions() const { return promotions_; }
   /// Fails unless both sites return the same state of every key.
   Result<> compare(Route route);
