@@ -102,7 +102,7 @@ void Entry::begin(port::ClientToken token, const Demand& demand, FairQueue::Tena
   const std::uint64_t charge = std::min(cost, std::max(lane.limit, limit_initial) / 2);
   lane.load += charge;
   lane.full_cost += cost;
-  ++lane.requests;
+  if (lane.requests++ == 0) lane.progressed_at = now;
   lane.peak_load = std::max(lane.peak_load, lane.load);
   if (demand.steps == 1) lane.mean_charge = (7 * lane.mean_charge + charge) / 8;
   lane.queue.set_load(tenant, tenant.load() + charge);
@@ -126,6 +126,7 @@ void Entry::on_answered(const port::AnswerClient& answer, Instant now) {
   lane.load -= ended->charge;
   lane.full_cost -= ended->cost;
   --lane.requests;
+  lane.progressed_at = now;
   lane.queue.set_load(tenant, tenant.load() - ended->charge);
   admitted_.erase(answer.token, *ended);
 }
@@ -234,6 +235,13 @@ void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) co
   if (!has_progressed) lane.limit += increment_min / 2;
 }
 
+/// A link that has gone silent looks like a queue until its peer counts as hung. But a queue moves. If no request ends
+/// at all, a low limit only shuts out those that do not need that peer.
+void Entry::grow_while_stalled(Lane& lane, Instant now) {
+  if (lane.limit < limit_initial && now > lane.progressed_at + 2 * lane.mean_latency + delay_target)
+    lane.limit += increment_min / 2;
+}
+
 /// A write may take several commits of a slow disk. Its gates show a shortage much sooner, unless the peers are far.
 void Entry::grow_while_gates_are_open(Lane& lane, Duration delay) const {
   if (planted(Bug::writes_start_slowly) || queues_.commit < std::max(queues_.round_trip, Control::tick_period)) return;
@@ -293,6 +301,7 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
     longest = std::max(longest, queue.delay);
     load = std::max(load, lane.limit >= limit_initial ? Window::Load::heavy : Window::Load::waiting);
     grow_if_nothing_is_short(lane, queue.delay, now);
+    grow_while_stalled(lane, now);
     if (kind == RequestKind::write) grow_while_gates_are_open(lane, queue.delay);
     lane.limit = std::min(lane.limit, limit_max_of(kind));
 

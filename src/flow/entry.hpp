@@ -55,6 +55,7 @@ class Entry {
     Duration mean_latency{};
     Duration worst_latency{};  ///< a decaying maximum
     Instant held_since;        ///< since then, requests have waited although no resource has a queue
+    Instant progressed_at;     ///< when the last request ended, or the lane was idle
     bool has_progressed{};     ///< since the last tick
   };
   /// A request in progress.
@@ -78,6 +79,7 @@ class Entry {
   Duration latency_tolerated(const Admitted& request) const;
   void adapt_limit(const Admitted& ended, bool has_succeeded, Instant now);
   void grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) const;
+  static void grow_while_stalled(Lane& lane, Instant now);
   void grow_while_gates_are_open(Lane& lane, Duration delay) const;
   std::uint64_t limit_max_of(RequestKind kind) const;
   std::uint64_t increment_of(const Lane& lane) const;

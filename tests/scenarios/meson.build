@@ -103,6 +103,9 @@ foreach name, arguments : {
   # A recovering replica waits for a lost member, whose successor is lost too before any gossip has told of it.
   'a member that nobody has heard of can be removed': ['--seed', '2030000001064', '--engine', 'sqlite', '--data-model', '--machines',
     '--http', '--only', '0,2,15,16,17,20,23,26'],
+  # A few slow writes have lowered the limit, and the next ones fill it while both links are silent.
+  'a write that needs no peer passes those that wait for one': ['--seed', '2040000000605', '--nodes', '3', '--data-model',
+    '--lost-state', '--feed', '--only', '0,1,2,3'],
   # The reads that a disk has refused must not come back as Paxos rounds.
   'atomic reads recover from overload on long links': ['--seed', '2030000003232', '--pressure'],
   # A node is started on a full disk from a copy of its wiped directory, in the same instant in which it is killed.

@@ -163,14 +163,6 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
     return Exemption::node_impaired;
   if (attempt.words.contains(coordinator::unknown_secret_message) && has_forgotten_secret(conditions_, attempt.host))
     return Exemption::unnoticed_rollback;
-  // Until a peer counts as hung, a link that delivers nothing looks like a full one, and the node sheds load for it.
-  const auto is_silenced = [&](const ring::Member& member) {
-    const auto peer = conditions_.host_of(member.id);
-    return peer && !conditions_.are(attempt.host, *peer, Way::open, attempt.began);
-  };
-  if (attempt.error == ErrorCode::overloaded && attempt.words.contains("the link") &&
-      std::ranges::any_of(conditions_.ring_of(attempt.host)->members(), is_silenced))
-    return Exemption::disturbed_network;
   const bool lacks_time = attempt.words.contains(unknown_time().message);
   if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
     if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;

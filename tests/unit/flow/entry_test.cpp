@@ -155,6 +155,19 @@ TEST_CASE_FIXTURE(EntryScene, "requests that hang do not shut out the others") {
   CHECK(running.size() == 300);
 }
 
+TEST_CASE_FIXTURE(EntryScene, "nor do they if a queue has lowered the limit, and seems to last") {
+  for (int request = 0; request < 200; ++request) ask(get("", 1min));
+  while (entry.has_waiting()) run_turn(40ms);
+  run_turn(1ms);
+  for (int request = 0; request < 16; ++request) ask(get("", 1min));
+  REQUIRE(entry.has_waiting());
+  for (int turn = 0; turn < 30; ++turn) {
+    now = now + 100ms;  // the timer is late
+    tick();
+  }
+  CHECK(running.size() == 16);
+}
+
 TEST_CASE_FIXTURE(EntryScene, "a full queue refuses the tenant that fills it, and nobody else") {
   for (int request = 0; request < 40'000; ++request) ask(get("heavy"));
   const std::size_t refused = refusals().size();
