@@ -156,7 +156,7 @@ struct Feature {
   static constexpr ClusterFeature idempotency_periods{since("0.7.0")};
   /// See Member::is_awaited.
   static constexpr ClusterFeature awaited_leavers{since("0.7.0")};
-  /// The policy has Consumer::closed and Sites::failover.
+  /// The policy has Consumer::closed and Sites::failovers.
   static constexpr ClusterFeature site_records{since("0.7.0")};
   /// Members speak version 2 of the site messages.
   static constexpr PeerFeature site_messages_2{since("0.7.0")};

@@ -136,7 +136,7 @@ Result<> change_sites(Policy& policy, const SitesChange& change, ClusterId self)
     return fail(ErrorCode::not_found, "the consumer's user does not exist; 'kvcli user list' shows the users");
   auto sites = ring::apply(policy.sites, change, self);
   if (!sites) return std::unexpected(std::move(sites.error()));
-  if (!policy.allows(Feature::site_records)) sites->failover = {};
+  if (!policy.allows(Feature::site_records)) sites->failovers = {};
   policy.sites = *std::move(sites);
   return {};
 }
@@ -237,7 +237,7 @@ Result<> check_policy(const Policy& policy) {
       return std::unexpected(refusal_of(Feature::atomic_items));
   }
   if (policy.sites != Sites{} && !policy.allows(Feature::links)) return std::unexpected(refusal_of(Feature::links));
-  if ((policy.sites.failover != Failover() || std::ranges::any_of(policy.sites.consumers, &Consumer::closed)) &&
+  if ((policy.sites.failovers != Failovers() || std::ranges::any_of(policy.sites.consumers, &Consumer::closed)) &&
       !policy.allows(Feature::site_records))
     return fail(ErrorCode::invalid, "a policy records no failover or closed consumer until the upgrade is finished");
   if (auto valid = check_sites(policy.sites); !valid) return valid;

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/hash.hpp"
 #include "base/host_port.hpp"
 #include "ring/policy.hpp"
 
@@ -32,23 +33,33 @@ Result<> unknown_link(std::string_view name) {
   return fail(ErrorCode::not_found, fmt::format("there is no such link with '{}'; 'kvcli link list' shows them", name));
 }
 
-/// Returns whether a bucket goes to another site although `self` has not stopped writing it.
-bool is_deposed(const Homes& before, const Homes& after, ClusterId self) {
-  const auto is_taken = [self](const Home& old, const Home& next) { return old.is_open_at(self) && next.site != self; };
-  const auto has_lost = [&](const auto& entry) { return is_taken(before.of(entry.first), after.of(entry.first)); };
-  return is_taken(before.others, after.others) || std::ranges::any_of(before.buckets, has_lost) ||
-         std::ranges::any_of(after.buckets, has_lost);
+/// Returns the failovers of the site `self` after a change of its homes that may stem from the failover `heard`.
+Failovers with_failover(const Sites& sites, const Homes& next, const Failover& heard, ClusterId self) {
+  const Failovers& before = sites.failovers;
+  const std::uint64_t count = next.failovers() - sites.homes.failovers();
+  // The time of the last of several failovers says nothing about the first.
+  const std::uint64_t crossed_ms = count > 1 ? 0 : heard.crossed_ms;
+  bool is_failover = false;
+  const auto of_bucket = [&](const Failover& last, const Home& from, const Home& to) {
+    const bool is_deposed = from.is_open_at(self) && to.site != self;  // it had not stopped writing
+    if (!is_deposed && (count == 0 || from == to)) return last;
+    is_failover = true;
+    return Failover{crossed_ms, heard.noticed_ms, is_deposed ? std::max(heard.crossed_ms, last.crossed_ms) : 0};
+  };
+  Failovers after{crossed_ms, of_bucket(before.others, sites.homes.others, next.others)};
+  for (const Homes* homes : {&sites.homes, &next})
+    for (const auto& [bucket, home] : homes->buckets)
+      if (const Failover one = of_bucket(before.of(bucket), sites.homes.of(bucket), next.of(bucket));
+          one != after.others)
+        after.buckets[hash64(bucket)] = one;
+  return is_failover ? after : before;
 }
 
 Result<> set_homes(Sites& sites, const SitesChange& change, ClusterId self) {
   auto homes = ring::apply(sites.homes, change.homes);
   if (!homes) return std::unexpected(std::move(homes.error()));
-  const bool was_home = is_deposed(sites.homes, *homes, self);
-  const std::uint64_t failovers = homes->failovers() - sites.homes.failovers();
-  // The time of the last of several failovers says nothing about the first.
-  if (const auto& next = change.failover; next && sites.homes.is_shared() && (was_home || failovers > 0))
-    sites.failover = {failovers > 1 ? 0 : next->crossed_ms, next->noticed_ms,
-                      was_home ? std::max(next->crossed_ms, sites.failover.crossed_ms) : 0};
+  if (change.failover && sites.homes.is_shared())
+    sites.failovers = with_failover(sites, *homes, *change.failover, self);
   sites.homes = *std::move(homes);
   return {};
 }
@@ -195,6 +206,11 @@ std::string Sites::name_of(ClusterId cluster) const {
   return to_hex(cluster.value);
 }
 
+const Failover& Failovers::of(BytesView bucket) const {
+  const auto found = buckets.find(hash64(bucket));
+  return found == buckets.end() ? others : found->second;
+}
+
 Result<Sites> apply(Sites sites, const SitesChange& change, ClusterId self) {
   ensure(self != ClusterId(), "a change of the sites needs the cluster's id");
   if (change.cluster == self)
@@ -204,7 +220,7 @@ Result<Sites> apply(Sites sites, const SitesChange& change, ClusterId self) {
   std::ranges::sort(sites.consumers, {}, &Consumer::name);
   // `link add` sets the homes before it adds the first link, with a conditional change.
   if (!sites.has_other_site() && !change.homes.expected) sites.homes = detached(sites.homes, self);
-  if (!sites.homes.is_shared()) sites.failover = {};
+  if (!sites.homes.is_shared()) sites.failovers = {};
   for (Consumer& consumer : sites.consumers) consumer.closed &= consumer.suspended;
   if (auto valid = check_sites(sites); !valid) return std::unexpected(std::move(valid.error()));
   return sites;

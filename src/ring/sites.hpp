@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,8 +48,8 @@ struct Consumer {
   friend bool operator==(const Consumer&, const Consumer&) = default;
 };
 
-/// The last forced promotion that has reached this site. The atomic writes that the site took or copied between the
-/// two times may be missing at the new home.
+/// The last forced promotion of a bucket that has reached this site. The atomic writes that the site took or copied
+/// between the two times may be missing at the new home.
 struct Failover {
   std::uint64_t crossed_ms{};  ///< the new home had all earlier writes of the former one; 0: unknown
   std::uint64_t noticed_ms{};  ///< this site had heard of it by then; 0 at the new home
@@ -58,12 +59,23 @@ struct Failover {
   friend bool operator==(const Failover&, const Failover&) = default;
 };
 
+/// The Failover of every bucket.
+struct Failovers {
+  std::uint64_t last_crossed_ms{};  ///< of the last one of any bucket; other sites are told this
+  Failover others{};                ///< of the buckets without an entry
+  /// By hash64() of the name, so that a failover does not need much space in the policy. None equals `others`.
+  std::map<std::uint64_t, Failover> buckets{};
+
+  const Failover& of(BytesView bucket) const;
+  friend bool operator==(const Failovers&, const Failovers&) = default;
+};
+
 /// A link and a consumer have the same name if and only if they are the same cluster.
 struct Sites {
   std::vector<Link> links{};          ///< sorted by name
   std::vector<Consumer> consumers{};  ///< likewise
   Homes homes{};
-  Failover failover{};
+  Failovers failovers{};
 
   /// Returns whether there is neither a link nor a consumer.
   bool empty() const { return links.empty() && consumers.empty(); }

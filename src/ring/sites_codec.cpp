@@ -3,7 +3,7 @@
 #include "base/byte_stream.hpp"
 #include "ring/sites.hpp"
 
-// Links, consumers, homes, and the failover if there is one. Each link and consumer begins with its name, cluster and
+// Links, consumers, homes, and the failovers if there are any. Each link and consumer begins with its name, cluster and
 // suspension, which has a fixed size, so that a full policy can still suspend. A link continues with its addresses and
 // login, and a consumer with its user.
 namespace starling::ring {
@@ -31,6 +31,28 @@ std::uint8_t read_entry_head(ByteReader& in, auto& entry, std::uint8_t more_flag
   return flags & more_flags;
 }
 
+void write_failovers(ByteWriter& out, const Failovers& all) {
+  const auto write = [&](const Failover& one) {
+    for (const std::uint64_t time_ms : {one.crossed_ms, one.noticed_ms, one.held_ms}) out.varint(time_ms);
+  };
+  out.varint(all.last_crossed_ms);
+  write(all.others);
+  for (const auto& [bucket, one] : all.buckets) {
+    out.fixed64(bucket);
+    write(one);
+  }
+}
+
+Failovers read_failovers(ByteReader& in) {
+  const auto read = [&] { return Failover{in.varint(), in.varint(), in.varint()}; };
+  Failovers all{in.varint(), read()};
+  while (!in.finished() && !in.failed()) {
+    const std::uint64_t bucket = in.fixed64();
+    all.buckets[bucket] = read();
+  }
+  return all;
+}
+
 }  // namespace
 
 Bytes encode(const Sites& sites) {
@@ -51,11 +73,7 @@ Bytes encode(const Sites& sites) {
     out.sized_bytes(consumer.user);
   }
   out.sized_bytes(homes);
-  if (sites.failover != Failover()) {
-    out.varint(sites.failover.crossed_ms);
-    out.varint(sites.failover.noticed_ms);
-    out.varint(sites.failover.held_ms);
-  }
+  if (sites.failovers != Failovers()) write_failovers(out, sites.failovers);
   return std::move(out).take();
 }
 
@@ -77,7 +95,7 @@ Result<Sites> decode_sites(BytesView bytes) {
     consumer.user = in.sized_bytes();
   }
   const auto homes = decode_homes(in.sized_bytes());
-  if (!in.rest().empty()) sites.failover = {in.varint(), in.varint(), in.varint()};
+  if (!in.rest().empty()) sites.failovers = read_failovers(in);
   if (homes) sites.homes = *homes;
   if (!homes || !in.finished() || encode(sites) != bytes) return fail(ErrorCode::malformed, "malformed sites");
   return sites;

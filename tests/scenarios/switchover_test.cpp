@@ -288,5 +288,25 @@ TEST_CASE_FIXTURE(Switchover, "a delete during a suspension is not taken for a l
   CHECK(discarded(1) == "");
 }
 
+TEST_CASE_FIXTURE(Switchover, "a failover of one bucket reports nothing in a bucket that has kept its home") {
+  link_all();
+  succeeded(promote(1, {.buckets = {"b"}}));
+  run_for(10s);
+  const ring::SitesChange pause{
+      .kind = ring::SitesChange::Kind::pause, .name = "site0", .scope = ring::SitesChange::Scope::link};
+  succeeded(ask(1, port::PolicyRequest{ring::policy_change(pause)}));
+  run_for(5s);
+  write(0, key("created", "other"));
+  run_for(10s);
+  isolate(0);
+  write(1, key("k"), "lost");
+  succeeded(promote(0, {.buckets = {"b"}, .force = true}));
+  mend_all();
+  change(1, ring::SitesChange::Kind::resume, 0);
+  run_for(20s);
+  wait_all();
+  CHECK(discarded(1) == "b/k=lost ");
+}
+
 }  // namespace
 }  // namespace starling::sim

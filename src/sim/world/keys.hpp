@@ -55,7 +55,7 @@ inline bool keeps_discarded_write(const ring::Key& key) {
   BytesView name = key.key().substr(0, key.key().rfind('@'));
   name = name.substr(0, name.rfind('#'));  // the hash of an item
   name.remove_prefix(name.rfind('/') + 1);
-  return History::key_of(name).has_value() || name.starts_with("chain");  // those are of PipelineClients
+  return History::key_of(name).has_value();
 }
 
 inline std::set<std::size_t> first_keys(std::size_t count) {

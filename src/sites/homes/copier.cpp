@@ -224,8 +224,7 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   pass.epoch = std::min(pass.epoch, reached.epoch);
   const bool ends_pass = page.reached.empty();
   const bool ends_comparison = ends_pass && page.first_pass;
-  Suspicion suspicion;
-  if (page.first_pass) suspicion = {runner_.ring().policy().sites.failover, next.follows_loss, next.time_ms};
+  const Suspicion suspicion{page.first_pass, next.follows_loss, next.time_ms};
   if (ends_comparison) next.follows_loss = false;
   if (ends_pass && pass.progress.time_ms != 0) next.time_ms = pass.progress.time_ms;
   // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to

@@ -26,8 +26,7 @@ std::optional<std::uint64_t> last_write_in(BytesView receipts) {
 
 /// `own` is unset if the key is absent here. A write near the bounds may have crossed, and is kept all the same.
 bool is_discarded(const std::optional<format::SavedRegister>& own, const wire::AtomicOperation& copy,
-                  const Suspicion& suspicion) {
-  const ring::Failover& failover = suspicion.failover;
+                  const Suspicion& suspicion, const ring::Failover& failover) {
   if (!own) {
     // This site once had a value that is so old, so it has deleted it since.
     const std::uint64_t had_ms = std::max(failover.held_ms, suspicion.follows_loss ? suspicion.copied_ms : 0);
@@ -83,17 +82,19 @@ void find_after(Runner& runner, Bytes cursor, const Callback<bool>& then) {
 
 void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest> copy, Suspicion suspicion,
                        Callback<bool> then) {
+  const ring::Failover failover = runner.ring().policy().sites.failovers.of(copy->key.bucket());
+  if (failover.noticed_ms == 0 && !suspicion.follows_loss) return then(false);
   const Token token = copy->key.token;
   const port::BackupScanRequest scan{
       .partition = runner.ring().partition_of(token), .r = majority, .ranges = {{token, token}}};
-  runner.request<port::BackupReply>(scan, [&runner, copy = std::move(copy), suspicion,
+  runner.request<port::BackupReply>(scan, [&runner, copy = std::move(copy), suspicion, failover,
                                            then = std::move(then)](const Result<port::BackupReply>& page) {
     if (!page) return then(std::unexpected(page.error()));
     const auto item = std::ranges::find(page->items, copy->key.bytes, &port::BackupReply::Item::key);
     const bool is_stored = item != page->items.end() && item->live > 0 && !item->states.empty();
     const auto own = is_stored ? format::decode_saved_register(item->states.front()) : std::nullopt;
     const bool has_expired = runner.view().time.has_passed(own ? own->expires : copy->operation.expires);
-    if (has_expired || !is_discarded(own, copy->operation, suspicion)) return then(false);
+    if (has_expired || !is_discarded(own, copy->operation, suspicion, failover)) return then(false);
     keep(runner, copy->key, own, then);
   });
 }

@@ -9,16 +9,15 @@
 /// acknowledged write of which no other trace exists. It is then kept for the operator (format/discarded_writes.hpp).
 namespace starling::sites::homes {
 
-/// Why a first pass may discard writes.
+/// Only a first pass can discard writes: if it follows a loss, or in the buckets that have had a failover.
 struct Suspicion {
-  ring::Failover failover{};
+  bool is_first_pass{};
   bool follows_loss{};        ///< as in CopyPosition
   std::uint64_t copied_ms{};  ///< this site had all earlier writes of that home
-
-  bool exists() const { return failover.noticed_ms != 0 || follows_loss; }
 };
 
-/// Reads the key of a copy, and keeps its state if the copy would discard a write. `then` learns whether it has.
+/// Reads the key of a first pass's copy, and keeps its state if the copy would discard a write. `then` learns whether
+/// it has.
 void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest> copy, Suspicion suspicion,
                        Callback<bool> then);
 

@@ -21,7 +21,7 @@ wire::SiteHomesReply homes_reply(const Runner& runner, std::uint64_t known) {
   if (hash64(homes) == known) homes.clear();
   const ClusterTime& time = runner.view().time;
   return {std::move(homes), runner.ring().epoch(), time.earliest.unix_ms, time.latest.value_or(WallTime()).unix_ms,
-          runner.ring().policy().sites.failover.crossed_ms};
+          runner.ring().policy().sites.failovers.last_crossed_ms};
 }
 
 /// Returns the record for homes that come from another site.
@@ -111,7 +111,7 @@ void call_homes(Runner& runner, const Source& source, wire::SiteHomes request, C
   constexpr Duration policy_wait = 10s;
   const Bytes known = ring::encode(own_homes(runner));
   request.known = hash64(known);
-  request.crossed_ms = runner.ring().policy().sites.failover.crossed_ms;
+  request.crossed_ms = runner.ring().policy().sites.failovers.last_crossed_ms;
   const port::SiteRoute route{.endpoint = source.endpoint, .wait = request.homes ? policy_wait : Duration()};
   runner.call(route, source.id, std::move(request),
               [&runner, known, before = runner.view().time, then](Result<wire::SiteHomesReply> reply) {

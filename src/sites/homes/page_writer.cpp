@@ -100,7 +100,7 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
   }
 
   void replace(const std::shared_ptr<port::AtomicRequest>& request) {
-    if (!suspicion_.exists()) return write(request, 1);
+    if (!suspicion_.is_first_pass) return write(request, 1);
     keep_if_discarded(runner_, request, suspicion_, [self = shared_from_this(), request](const Result<bool>& kept) {
       if (!kept) return self->on_written(request, write_attempts_max, std::unexpected(kept.error()));
       self->discarded_ += *kept ? 1 : 0;

@@ -158,7 +158,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
     const auto is_own = [this](const ring::Home& home) { return home.is_open_at(runner_.ring().cluster()); };
     if (std::ranges::none_of(homes_of(sites().homes, request_.buckets), is_own)) return finish();
     reply_.changed = reply_.forced = true;
-    take_over(*unasked_, {.time_ms = sites().failover.crossed_ms});
+    take_over(*unasked_, {.time_ms = sites().failovers.last_crossed_ms});
   }
 
   const ring::Sites& sites() const { return runner_.ring().policy().sites; }
