@@ -36,7 +36,9 @@ void RingBook::on_epoch_seen(NodeId node, Epoch epoch, Instant now, port::Outbox
 
 void RingBook::fetch(NodeId node, Epoch epoch, Instant now, port::Outbox& out) {
   if (!ring_ || epoch <= ring_->epoch()) return;
-  if (epoch <= asked_for_ && now < asked_at_ + retry) return;
+  // Another node is asked sooner: one whose connection is stuck may keep telling of the epoch by gossip.
+  if (epoch <= asked_for_ && now < asked_at_ + (node == asked_ ? retry : retry / 2)) return;
+  asked_ = node;
   asked_for_ = epoch;
   asked_at_ = now;
   out.send(node, wire::RingFetch{});

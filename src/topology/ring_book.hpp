@@ -27,7 +27,7 @@ class RingBook {
   const ring::Ring* ring() const { return ring_ ? &*ring_ : nullptr; }
   Epoch epoch() const { return ring_ ? ring_->epoch() : Epoch{}; }
 
-  /// `node` goes by `epoch`. Asks for its ring where that is higher than ours, once per `retry`.
+  /// `node` goes by `epoch`. Asks for its ring where that is higher than ours, at most twice per `retry`.
   void on_epoch_seen(NodeId node, Epoch epoch, Instant now, port::Outbox& out);
   /// The same for an epoch that is only guessed.
   void fetch(NodeId node, Epoch epoch, Instant now, port::Outbox& out);
@@ -61,6 +61,7 @@ class RingBook {
   std::optional<ring::Ring> ring_;
   std::optional<ring::Ring> saving_;
   Instant asked_at_;
+  NodeId asked_;
   Epoch asked_for_;
   Epoch highest_seen_;
   std::set<NodeId> estranged_;

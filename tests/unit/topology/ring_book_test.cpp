@@ -56,6 +56,16 @@ TEST_CASE_FIXTURE(Fixture, "a higher epoch is fetched from whoever knows it, and
   CHECK(fetches() == 3);
 }
 
+TEST_CASE_FIXTURE(Fixture, "a node that tells of a ring and never sends it does not keep others from being asked") {
+  book.on_epoch_seen({2}, {2}, Instant{}, out);
+  book.on_epoch_seen({3}, {2}, Instant{100ms}, out);
+  CHECK(fetches() == 1);
+  book.on_epoch_seen({2}, {2}, Instant{300ms}, out);
+  CHECK(fetches() == 1);
+  book.on_epoch_seen({3}, {2}, Instant{300ms}, out);
+  CHECK(fetches() == 2);
+}
+
 TEST_CASE_FIXTURE(Fixture, "a new ring is gone by only after it is durable") {
   REQUIRE(wants(encode(ring_of({7}, {2}))));
   CHECK(book.epoch() == Epoch{1});
