@@ -14,7 +14,7 @@ struct SitesHistory {
   SitesHistory() {
     ending.sites.assign(3, Promises(3, {}, {}));
     ending.linkage.links = {{0, 1}, {1, 0}};
-    ending.linkage.awaited = {{{0, 1}, {}}, {{1, 0}, {}}};
+    ending.linkage.awaited = ending.linkage.pulled = {{{0, 1}, {}}, {{1, 0}, {}}};
   }
 
   Attempt step() {
@@ -47,6 +47,7 @@ struct SitesHistory {
   }
   void unlink() {
     for (Linkage::Period& period : ending.linkage.awaited) period.until = now;
+    ending.linkage.pulled = ending.linkage.awaited;
   }
 
   static std::string first_rule(const std::vector<Violation>& found) { return found.empty() ? "" : found[0].rule; }

@@ -9,10 +9,10 @@ namespace {
 /// Returns whether a site may have acted on a deadline without waiting for `write`, and the read may reflect that.
 bool may_be_outrun(const KeyHistory& key, OpId write, Instant deadline, const Op& read, Exemptions allowed) {
   if (key.linkage().may_be_undone(key.op(write), read.ended, allowed)) return true;
-  // A site learns of a touch even if it can never receive it.
+  // A site learns of a touch even if it can never receive it. Other writes must come by a link of its own.
   const auto waits = [&](Route route) {
-    return key.linkage().is_awaited(route, deadline, read.ended) &&
-           (key.op(write).kind == Op::Kind::touch || key.linkage().leads(route));
+    return key.op(write).kind == Op::Kind::touch ? key.linkage().is_awaited(route, deadline, read.ended)
+                                                 : key.linkage().is_pulled(route, deadline, read.ended);
   };
   for (SiteIndex site = 0; site < key.sites(); ++site)
     if (site != key.op(write).site && !waits({key.op(write).site, site}) &&

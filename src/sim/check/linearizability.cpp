@@ -265,8 +265,7 @@ void check_key(const AtomicHistory& history, std::span<const OpId> ids, const At
     while (steps == before) steps = model::steps_of(history, ids, tolerance, Exemptions(++row));
     for (const model::Step& step : before) {
       const auto same_start = std::ranges::equal_range(steps, step.began, {}, &model::Step::began);
-      if (std::ranges::find(same_start, step) == same_start.end())
-        changed[step.id] = exemption_table.at(row - 1).exemption;
+      if (!std::ranges::contains(same_start, step)) changed[step.id] = exemption_table.at(row - 1).exemption;
     }
   }
   count_steps(history, strict, changed, verdict.coverage);

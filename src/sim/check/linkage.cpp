@@ -21,6 +21,11 @@ Instant Linkage::earliest_arrival(Route route, Instant event) const {
   return known.at(route.to);
 }
 
+bool Linkage::is_pulled(Route route, Instant since, Instant until) const {
+  return std::ranges::any_of(
+      pulled, [&](const Period& one) { return one.route == route && one.since <= since && until <= one.until; });
+}
+
 bool Linkage::is_awaited(Route route, Instant since, Instant until) const {
   constexpr Duration report_delay_max = 10s;
   const auto exists = [&](Route link, Instant from) {

@@ -36,6 +36,8 @@ struct Linkage {
   bool leads(Route route) const { return earliest_arrival(route, {}) != unbounded; }
   /// Returns whether expiry at `route.to` waited for the touches of `route.from` throughout this interval.
   bool is_awaited(Route route, Instant since, Instant until) const;
+  /// Returns whether the route was a link throughout this interval, and not suspended.
+  bool is_pulled(Route route, Instant since, Instant until) const;
   /// Returns when each link has completed a wait that began after the event, or `unbounded`.
   Instant exchanged_by(Instant event) const;
   /// Returns whether a rollback may have taken the write from its site by then.
@@ -45,6 +47,7 @@ struct Linkage {
   std::vector<Period> cuts{};     ///< nothing arrived; ordered by their start
   std::vector<Period> waits{};    ///< `link wait` ran, and succeeded; ordered by their end
   std::vector<Period> awaited{};  ///< all nodes of the sink had the link
+  std::vector<Period> pulled{};   ///< and none had it suspended
   std::vector<Rollback> rollbacks{};
 };
 

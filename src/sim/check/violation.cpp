@@ -16,8 +16,7 @@ void Verdict::judge(std::size_t key, const std::vector<Case>& cases, const std::
   for (std::size_t row = 0; excused.size() < open.size(); ++row) {
     const Breaches left = find(Exemptions(row + 1));
     for (const Case& one : open)
-      if (std::ranges::find(left, one, &Breach::of) == left.end())
-        excused.emplace(one, exemption_table.at(row).exemption);
+      if (!std::ranges::contains(left, one, &Breach::of)) excused.emplace(one, exemption_table.at(row).exemption);
   }
   for (const auto& [one, exemption] : excused) coverage.excuse(one.first, exemption);
   for (const Case& one : cases)

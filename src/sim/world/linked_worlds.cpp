@@ -79,7 +79,8 @@ void LinkedWorlds::change(SiteIndex site, ring::SitesChange::Kind kind, SiteInde
 }
 
 void LinkedWorlds::add(Route route, const Done& done) {
-  if (linkage_.links.insert(route).second) watch_link(route, std::nullopt);
+  if (linkage_.links.insert(route).second)
+    for (const bool counts_suspended : {true, false}) watch_link(route, counts_suspended, std::nullopt);
   command(
       route.to,
       port::LinkAddRequest{.name = Wan::name_of(route.from), .endpoint = Wan::endpoint_of(route.from), .force = true},
@@ -135,17 +136,20 @@ Result<> LinkedWorlds::resume_paused() {
   return {};
 }
 
-void LinkedWorlds::watch_link(Route route, std::optional<std::size_t> was_awaited) {
-  const bool is_awaited = all_policies(
-      world(route.to), [&](const ring::Sites& known) { return known.find_link(Wan::name_of(route.from)) != nullptr; });
-  if (is_awaited && !was_awaited) {
-    was_awaited = linkage_.awaited.size();
-    linkage_.awaited.push_back({route, now()});
-  } else if (!is_awaited && was_awaited) {
-    linkage_.awaited[*was_awaited].until = now() - link_poll;
-    was_awaited.reset();
+void LinkedWorlds::watch_link(Route route, bool counts_suspended, std::optional<std::size_t> current) {
+  std::vector<Linkage::Period>& periods = counts_suspended ? linkage_.awaited : linkage_.pulled;
+  const bool exists = all_policies(world(route.to), [&](const ring::Sites& known) {
+    const ring::Link* link = known.find_link(Wan::name_of(route.from));
+    return link != nullptr && (counts_suspended || !link->suspended);
+  });
+  if (exists && !current) {
+    current = periods.size();
+    periods.push_back({route, now()});
+  } else if (!exists && current) {
+    periods[*current].until = now() - link_poll;
+    current.reset();
   }
-  agenda_->after(link_poll, [=, this] { watch_link(route, was_awaited); });
+  agenda_->after(link_poll, [=, this] { watch_link(route, counts_suspended, current); });
 }
 
 void LinkedWorlds::cut(Route route) {

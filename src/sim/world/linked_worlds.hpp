@@ -69,8 +69,8 @@ class LinkedWorlds {
   /// Returns the name that `site` has for `other`. A pure source has chosen it by itself.
   std::string name_at(SiteIndex site, SiteIndex other);
   void continue_wait(Linkage::Period period, SiteIndex at, Bytes cursor, const Done& done);
-  /// Keeps Linkage::awaited up to date. `was_awaited` is the index of the route's current period.
-  void watch_link(Route route, std::optional<std::size_t> was_awaited);
+  /// Keeps Linkage::awaited or `pulled` up to date. `current` is the index of the route's period there.
+  void watch_link(Route route, bool counts_suspended, std::optional<std::size_t> current);
 
   std::shared_ptr<Agenda> agenda_ = std::make_shared<Agenda>();
   Random random_;
