@@ -1,5 +1,5 @@
 // Uses Starling over HTTP, fails over between nodes, and retries a write without applying it twice.
-// It needs Node.js 18 or later and no packages. docs/develop/http.md explains it.
+// It needs Node.js 26 or later and no packages. docs/develop/http.md explains it.
 //
 //     node failover.mjs http://db-1:4703 http://db-2:4703 http://db-3:4703
 

@@ -14,7 +14,7 @@ const jsonOf = ({ key, value, context }: Item) => ({ key: base64(bytesOf(key)), 
 
 /** Splits items into requests. */
 export function* chunksOf(items: Item[]): Generator<{ keys: string[]; body: Uint8Array }> {
-  for (let start = 0; start < items.length; ) {
+  for (let start = 0; start < items.length;) {
     let bytes = 0;
     const chunk = items.slice(start, start + CHUNK_ITEMS).filter(({ value }, index) => {
       bytes += value?.length ?? 0;

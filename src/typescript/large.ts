@@ -14,7 +14,7 @@ async function* piecesOf(source: Source): AsyncGenerator<Uint8Array> {
   let piece = Buffer.alloc(PIECE);
   let filled = 0;
   for await (const chunk of typeof source === "string" || source instanceof Uint8Array ? [source] : source) {
-    for (let rest = Buffer.from(chunk); rest.length > 0; ) {
+    for (let rest = Buffer.from(chunk); rest.length > 0;) {
       const copied = rest.copy(piece, filled);
       rest = rest.subarray(copied);
       filled = (filled + copied) % PIECE;

@@ -52,7 +52,7 @@ export class Scope<T> {
   /** Yields up to `call.limit` items of a listing. */
   async *list<Item>(call: Call, path: string, query: Query): AsyncGenerator<Item> {
     let after: string | undefined;
-    for (let left = call.limit ?? Infinity; left > 0 && after !== ""; ) {
+    for (let left = call.limit ?? Infinity; left > 0 && after !== "";) {
       const paging = { r: call.r, prefix: call.prefix || undefined, after, limit: Math.min(left, 1000) };
       const request = { path, query: { ...query, ...paging }, isScan: !this.place.collection };
       const page: { items: Item[]; after: string } = await this.send(renewed(call), request);

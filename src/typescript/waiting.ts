@@ -17,9 +17,9 @@ export function atLimit({ deadline, signal }: Limit, end: () => void): () => voi
 
 /** Waits for a time, or until the signal is aborted. */
 export function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const cancel = atLimit({ deadline: performance.now() + ms, signal }, () => resolve(cancel()));
-  });
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const cancel = atLimit({ deadline: performance.now() + ms, signal }, () => resolve(cancel()));
+  return promise;
 }
 
 /** Returns a random pause that grows with the number of failures. */
@@ -35,16 +35,16 @@ export class Semaphore {
 
   /** Returns whether the caller was admitted within the limit. It must then call release(). */
   acquire(limit: Limit): Promise<boolean> {
-    return new Promise((resolve) => {
-      const end = (admitted: boolean) => {
-        cancel();
-        this.#queue.delete(end);
-        resolve(admitted);
-      };
-      const cancel = atLimit(limit, () => end(false));
-      this.#queue.add(end);
-      this.#admit();
-    });
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const end = (admitted: boolean) => {
+      cancel();
+      this.#queue.delete(end);
+      resolve(admitted);
+    };
+    const cancel = atLimit(limit, () => end(false));
+    this.#queue.add(end);
+    this.#admit();
+    return promise;
   }
 
   release(): void {

@@ -23,14 +23,14 @@ def tsc(build: Path, files: list[str]) -> int:
     scripts = {"checkJs": True, "isolatedDeclarations": False, "declaration": False, "noUncheckedIndexedAccess": False}
     projects: dict[str, dict[str, object]] = {
         PACKAGE: {"types": ["node"]},
-        PAGE: {**scripts, "lib": ["es2023", "dom", "dom.iterable"], "moduleDetection": "legacy"},
+        PAGE: {**scripts, "lib": ["es2025", "dom"], "moduleDetection": "legacy"},
         "": {**scripts, "types": ["node"], "paths": {"starling-kv": [str(package / "index.ts")]}},
     }
     config, codes = build / "npm/tsconfig.json", []  # beside the types of Node.js
     for folder, options in projects.items():
         own = [str(Path(name).resolve()) for name in files if name.startswith(folder)]
         files = [name for name in files if not name.startswith(folder)]
-        config.write_text(json.dumps({"extends": str(package / "tsconfig.json"), "compilerOptions": options,
-                                      "files": own}))
+        config.write_text(json.dumps({"extends": str(package / "tsconfig.json"), "files": own,
+                                      "compilerOptions": {**options, "rootDir": str(Path.cwd())}}))
         codes.append(run(build, "tsc", "--noEmit", "--project", config))
     return int(any(codes))

@@ -32,7 +32,7 @@ class GeneratedClient(harness.SystemTest):
         self.run_program(tool("openapi-ts"), "-i", "./openapi.json", "-o", "starling")
         (self.root / "guide.ts").write_text(example_of_the_guide().replace("localhost:4703", address))
         shutil.copy(HERE / "openapi_client.ts", self.root)
-        self.run_program(tool("tsc"), "--strict", "--skipLibCheck", "--target", "es2022", "--module", "node16",
+        self.run_program(tool("tsc"), "--strict", "--skipLibCheck", "--target", "es2025", "--module", "nodenext",
                          "--types", "node", "--typeRoots", MODULES / "@types", "openapi_client.ts")
         self.run_program("node", "openapi_client.js")
 

@@ -87,7 +87,7 @@ class TypeScript(secured.SecuredTest):
         code = re.sub(r"(.*); // => (.*)", r"deepStrictEqual(\1, \2);", code)
         (project / "guide.mts").write_text(f'import {{ deepStrictEqual }} from "node:assert";\n{code}')
         (project / "film.mp4").write_bytes(film := os.urandom(1_500_000))
-        self.execute(tool("tsc"), "--strict", "--module", "node16", "--lib", "es2022", "--skipDefaultLibCheck",
+        self.execute(tool("tsc"), "--strict", "--module", "nodenext", "--lib", "es2025", "--skipDefaultLibCheck",
                      "--typeRoots", MODULES / "@types", "--types", "node", "guide.mts", folder=project)
         self.assertEqual(self.execute("node", "guide.mjs", folder=project), "a1\n09:05 hi\n09:00 hello\n")
         self.assertTrue((project / "copy.mp4").read_bytes() == film)
