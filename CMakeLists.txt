@@ -1,9 +1,12 @@
 # The client library for projects that are built with CMake: FetchContent or add_subdirectory give starling::starling.
 # All else here is built with Meson.
-cmake_minimum_required(VERSION 3.20)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS meson.build starling_version REGEX "^  version: ")
 string(REGEX MATCH "[0-9.]+" starling_version "${starling_version}")
 project(starling VERSION ${starling_version} LANGUAGES CXX)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Starling needs GCC 16, and this is ${CMAKE_CXX_COMPILER_VERSION}. Set CXX to a newer compiler.")
+endif()
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(STARLING_LIBUV REQUIRED IMPORTED_TARGET GLOBAL libuv)

@@ -11,8 +11,19 @@ project('starling', 'cpp',
 programs = get_option('server') and not meson.is_subproject()
 
 cpp = meson.get_compiler('cpp')
+compiler_minimum = {'gcc': '16', 'clang': '22'}.get(cpp.get_id(), '0')
+if cpp.version().version_compare('<' + compiler_minimum)
+  error('Starling needs GCC 16 or clang 22, and this is @0@ @1@. Set CXX to a newer compiler.'.format(cpp.get_id(), cpp.version()))
+endif
 # Meson 1.0 does not know the name c++23; both compilers do.
 add_project_arguments('-std=c++23', '-DMSGPACK_NO_BOOST', language: 'cpp')
+# Clang would take Debian's standard library, which is older.
+if cpp.get_id() == 'clang'
+  libgcc = run_command('g++', '-print-libgcc-file-name', check: true).stdout().strip()
+  gcc_directory = '--gcc-install-dir=' + import('fs').parent(libgcc)
+  add_project_arguments(gcc_directory, language: 'cpp')
+  add_project_link_arguments(gcc_directory, language: 'cpp')
+endif
 # -g1: lines and names in a backtrace and a profile, at three quarters of the compiler's time.
 # -fPIC: for programs too, so that one precompiled header fits everything (src/meson.build); ccache wants to see its text.
 # -fno-semantic-interposition: with -fPIC alone GCC inlines no function that another file can call.
@@ -28,18 +39,6 @@ endif
 shadow = get_option('unity') == 'on' ? '-Wshadow=local' : '-Wshadow'
 add_project_arguments(cpp.get_supported_arguments(shadow, '-Wnon-virtual-dtor', '-Wno-missing-field-initializers'),
   language: 'cpp')
-# GCC 12 finds faults in its own headers and in fmt's that are none (its bug 105651 is one): some with a precompiled
-# header, more at -O3, where they stay warnings.
-if cpp.get_id() == 'gcc' and cpp.version().version_compare('<13')
-  add_project_arguments('-Wno-array-bounds', '-Wno-restrict', '-Wno-stringop-overflow', '-Wno-stringop-overread', language: 'cpp')
-  if get_option('optimization') == '3'
-    add_project_arguments('-Wno-error', language: 'cpp')
-  endif
-endif
-# Clang 19 reports a deprecated call inside the stable_sort of libstdc++ 12.
-if cpp.get_id() == 'clang' and cpp.version().version_compare('>=19')
-  add_project_arguments('-Wno-error=deprecated-declarations', language: 'cpp')
-endif
 if get_option('fuzzers')
   sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=undefined']
   add_project_arguments('-fsanitize=fuzzer-no-link', sanitizers, language: 'cpp')

@@ -20,6 +20,11 @@ common_headers_lib = static_library('common_headers', nothing,
 common_headers = custom_target('common_headers', input: ['precompiled/common.h', common_headers_lib],
   output: 'common_headers.h', command: [find_program('precompiled/link'), '@INPUT@', '@OUTPUT@'])
 common = declare_dependency(sources: common_headers, compile_args: '-includesrc/common_headers.h')
+# What -O2 implies on x86. Code that is optimised less must name it, or GCC refuses the precompiled header.
+implied_by_o2 = []
+if cpp.get_id() == 'gcc' and get_option('optimization') in ['2', '3']
+  implied_by_o2 = cpp.get_supported_arguments('-munroll-only-small-loops', '-mvzeroupper')
+endif
 
 # In the order of the arrows: a room sees only those above it here. tests/lint keeps it so.
 subdir('base')

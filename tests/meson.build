@@ -17,7 +17,7 @@ optimised_test_main = declare_dependency(link_with: test_main_lib, dependencies:
 # calculate for long (`optimised_test_main`). GCC's precompiled header was made with these two macros (src/meson.build).
 unoptimised = declare_dependency(
   compile_args: cpp.get_id() == 'gcc' and get_option('optimization') in ['1', '2', '3'] ?
-    ['-O0', '-D__OPTIMIZE__=1', '-U__NO_INLINE__', cpp.get_supported_arguments('-ffold-simple-inlines')] : [])
+    ['-O0', '-D__OPTIMIZE__=1', '-U__NO_INLINE__', '-ffold-simple-inlines', implied_by_o2] : [])
 test_main = declare_dependency(dependencies: [optimised_test_main, unoptimised])
 
 # kvnode on the simulator's core, for testing kvchaos. It takes objects, because libraries would bring the product's core.

@@ -70,7 +70,7 @@ kvcli = executable('kvcli', completion_scripts,
   implicit_include_directories: false,
   link_with: version,
   # It mostly parses flags and prints answers. That compiles a quarter faster at -O1; its libraries keep their level.
-  override_options: get_option('optimization') == '2' ? ['optimization=1'] : [],
+  override_options: get_option('optimization') == '2' ? ['optimization=1'] : [], cpp_args: implied_by_o2,
   dependencies: [tools_include, backup, cli11, fmt, libedit, nlohmann_json],
   install: true)
 

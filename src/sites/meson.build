@@ -11,7 +11,7 @@ sites_sources = files('commands/add.cpp', 'commands/collisions.cpp', 'commands/l
 sites_planted = files('homes/page_writer.cpp', 'homes/handover.cpp', 'pull/checkpoints.cpp', 'pull/page_batch.cpp',
   'pull/position.cpp', 'pull/resync.cpp', 'replicas/replica.cpp')
 
-# GCC 12 takes a std::expected that is moved into a std::function's argument for uninitialised.
-callback_args = cpp.get_id() == 'gcc' and cpp.version().version_compare('<13') ? ['-Wno-maybe-uninitialized'] : []
+# GCC takes a std::expected that is moved into a std::function's argument for uninitialised.
+callback_args = cpp.get_id() == 'gcc' ? ['-Wno-maybe-uninitialized'] : []
 sites_sound = static_library('sites_sound', feed_sources, sites_sources,
   cpp_args: callback_args, build_by_default: false, dependencies: protocols)

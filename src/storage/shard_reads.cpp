@@ -22,7 +22,8 @@ std::uint64_t digest_from_summary(const Engine& engine, Token token) {
     dot = ++rows == 1 && !row.spent ? row.only_dot() : std::nullopt;
     return Engine::Visit::go_on;
   });
-  return dot ? causal::digest({.siblings = {{.dot = *dot}}}) : 0;
+  if (!dot) return 0;
+  return causal::digest({.siblings = {{.dot = *dot}}});
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ class Logged {
  public:
   explicit Logged(const storage::LogEngineOptions& options = {.segment_bytes = 4096, .cache_bytes = 0, .seed = 1})
       : options_(options) {
-    open();
+    REQUIRE(open());
   }
   ~Logged() { engine_.reset(); }
 

@@ -19,7 +19,7 @@ NodeId renamed(NodeId node) { return {node.value + 1000}; }
 FOR_EACH_DISK("a renamed directory is another node's, and keeps its rows and what it owes") {
   Store<Disk> store;
   const NodeId before = store.boot().node;
-  store.put("k", "v");
+  REQUIRE(store.put("k", "v"));
   REQUIRE(store.run(KeepHint{.target = absent, .partition = here, .key = named("k")}));
   REQUIRE(store.run(SaveRecord{"stays", "a"}));
   REQUIRE(store.run(SaveRecord{"goes", "b"}));
@@ -43,12 +43,12 @@ FOR_EACH_DISK("a renamed directory is another node's, and keeps its rows and wha
 
 FOR_EACH_DISK("a renamed directory issues no dot under the actors of its original") {
   Store<Disk> store;
-  store.put("k", "v");
+  REQUIRE(store.put("k", "v"));
   const ActorId original = store.claim()->actor;
   const Renaming::Records records{{fork_record, "copy"}, {own_actors_record, "1"}};
   REQUIRE(rename(store.disk().engine(), {.node = renamed, .records = [&](const auto&) { return records; }}));
   store.stop_and_start();
-  store.put("new", "v");
+  REQUIRE(store.put("new", "v"));
   CHECK(store.claim()->actor != original);
   CHECK(store.boot().retired.empty());
   CHECK_FALSE(store.get("k").context.covers(causal::fork_mark));
@@ -56,12 +56,12 @@ FOR_EACH_DISK("a renamed directory issues no dot under the actors of its origina
 
 FOR_EACH_DISK("a fork of an earlier release marks its contexts and takes new actors, once") {
   Store<Disk> store;
-  store.put("k", "v");
+  REQUIRE(store.put("k", "v"));
   const ActorId shared = store.claim()->actor;
   REQUIRE(store.run(SaveRecord{fork_record, "copy"}));
   store.stop_and_start();
   CHECK(store.get("absent").context.covers(causal::fork_mark));
-  store.put("new", "v");
+  REQUIRE(store.put("new", "v"));
   const ActorId own = store.claim()->actor;
   CHECK(own != shared);
   store.stop_and_start();

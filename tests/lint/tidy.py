@@ -12,7 +12,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-PROGRAM = "clang-tidy-19"
+PROGRAM = "clang-tidy-22"
 FOLDERS = ("src", "tools")
 # The first includes the kernel's TCP header, which conflicts with libc's. The others have their own main().
 ALONE = ("src/runtime/net/packets.cpp", "tools/kvcheck/main.cpp", "tools/python/generate/dump.cpp")
@@ -32,7 +32,8 @@ def flags(build: Path, folder: str) -> list[str]:
         if os.path.normpath(build.resolve() / each["file"]).startswith(inside):
             found |= dict.fromkeys(flag for flag in shlex.split(each["command"]) if flag.startswith(WHAT_IS_READ))
     found.pop(NOT_THE_PRODUCT, None)
-    return list(found)
+    libgcc = subprocess.run(["g++", "-print-libgcc-file-name"], capture_output=True, text=True, check=True).stdout
+    return [*found, f"--gcc-install-dir={Path(libgcc).parent}"]  # for the standard library of g++
 
 
 def read_before(build: Path) -> tuple[Path, str]:

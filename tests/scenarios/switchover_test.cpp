@@ -122,8 +122,8 @@ TEST_CASE_FIXTURE(Switchover, "a promotion tells that the new home's disks are f
   link_all();
   for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::full);
   for (int attempt = 0; attempt < 40; ++attempt)
-    ask(1,
-        port::PutRequest{.key = ring::Key::make("b", std::to_string(attempt)).value(), .value = Bytes(100'000, 'v')});
+    (void)ask(1, port::PutRequest{.key = ring::Key::make("b", std::to_string(attempt)).value(),
+                                  .value = Bytes(100'000, 'v')});
   run_for(3s);
   const auto moved = promote(1);
   CHECK((!moved || moved->warnings.at(0).contains("is full")));

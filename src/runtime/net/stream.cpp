@@ -137,7 +137,12 @@ void Stream::decrypt(BytesView bytes) {
   if (!tls_->ciphertext().empty()) touch();
 
   bool destroyed = false;
+#pragma GCC diagnostic push
+#if !defined(__clang__)
+#pragma GCC diagnostic ignored "-Wdangling-pointer"  // it is reset below, unless the stream is gone
+#endif
   destroyed_ = &destroyed;
+#pragma GCC diagnostic pop
   if (!was_established && tls() != nullptr) tls_->is_accepting() ? owner_.on_secured() : owner_.on_connected();
   if (!destroyed && open_ && !plaintext.empty()) owner_.on_bytes(plaintext);
   if (destroyed) return;

@@ -29,8 +29,8 @@ TEST_CASE("a cursor survives its encoding, and only a cursor is one") {
   CHECK(decode_cursor("", ring) == ScanCursor{});
   for (const auto& cursor : {ScanCursor{{0}, {}}, ScanCursor{{3}, {}}, ScanCursor{{2}, key}})
     CHECK(decode_cursor(encode(cursor), ring) == cursor);
-  for (const Bytes& wrong : {Bytes("x"), encode({{4}, {}}), encode({{1}, key}), "\x02" + encode({{2}, key}).substr(1),
-                             Bytes("\x01\x00\x02zz", 5)}) {
+  const Bytes beyond = encode({{4}, {}}), elsewhere = encode({{1}, key}), valid = encode({{2}, key});
+  for (const Bytes& wrong : {Bytes("x"), beyond, elsewhere, "\x02" + valid.substr(1), Bytes("\x01\x00\x02zz", 5)}) {
     const auto refused = decode_cursor(wrong, ring);
     REQUIRE_FALSE(refused);
     CHECK(refused.error().code == ErrorCode::invalid);

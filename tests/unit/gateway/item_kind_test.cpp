@@ -16,7 +16,8 @@ struct Declarations {
   }
   port::ClientReply answer(const port::ClientRequest& request) {
     const auto* change = std::get_if<port::PolicyRequest>(&request);
-    if (change == nullptr) return has_items ? port::ScanReply{.items = {{.key = "c"}}} : port::ScanReply{};
+    if (change == nullptr && has_items) return port::ScanReply{.items = {{.key = "c"}}};
+    if (change == nullptr) return port::ScanReply{};
     const auto next = ring::apply(policy, change->change);
     if (!next) return port::Failure{next.error()};
     gateway.access.set_policy(policy = *next);
