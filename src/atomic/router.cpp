@@ -47,7 +47,7 @@ NodeId choose_proposer(const port::AtomicRequest& request, const std::vector<Nod
   NodeId fallback;
   for (const NodeId node : step.view.ring.preference_list(step.partition_of(request.key))) {
     if (request.operation.kind == Operation::Kind::copy && node != step.self) continue;
-    if (!step.reachable(node) || std::ranges::find(tried, node) != tried.end()) continue;
+    if (!step.reachable(node) || std::ranges::contains(tried, node)) continue;
     if (!seems_down(node, step.view) && !step.view.has_slow_disk(node)) return node;
     if (!fallback) fallback = node;
   }

@@ -82,7 +82,7 @@ Read<std::vector<std::string>> array_of(const Json& json, std::string_view name)
 /// Refuses unknown fields, which might change the meaning of the line.
 Read<void> only(const Json& json, std::initializer_list<std::string_view> names) {
   for (const auto& field : json.items())
-    if (std::ranges::find(names, field.key()) == names.end())
+    if (!std::ranges::contains(names, field.key()))
       return wrong(fmt::format("has a field '{}', which no record has", field.key()));
   return {};
 }

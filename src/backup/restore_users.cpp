@@ -91,7 +91,7 @@ Outcome<> restore_users(const Environment& environment, const Metadata& metadata
     if (!options.users) outcome = {};
   }
   for (const api::User& user : missing)
-    if (std::ranges::find(added, user.name) == added.end()) left_out.push_back(user.name);
+    if (!std::ranges::contains(added, user.name)) left_out.push_back(user.name);
   note_users(observer, added, options.dry_run ? "would be restored" : "restored");
   note_users(observer, same, "there already");
   note_users(observer, different, "there already with another token or other grants, and not changed");

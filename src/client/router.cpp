@@ -148,8 +148,7 @@ Endpoint* Router::best_connected(const Call& call) {
   candidates_.clear();
   auto add = [&](Endpoint* endpoint) {
     if (endpoint && endpoint->usable() && is_of_cluster(*endpoint) &&
-        (call.target == Target::node || !is_outsider(*endpoint)) &&
-        std::ranges::find(candidates_, endpoint) == candidates_.end())
+        (call.target == Target::node || !is_outsider(*endpoint)) && !std::ranges::contains(candidates_, endpoint))
       candidates_.push_back(endpoint);
   };
   for (std::uint32_t member : replicas_for(call)) add(endpoint_of_member_[member]);

@@ -105,7 +105,7 @@ class Update {
   Next resolve(Reading current) {
     std::vector<std::string>& values = current.values;
     if (values.empty()) return Next::end;  // deleted since
-    const bool replaced = siblings_ > 0 && std::ranges::find(values, value_) == values.end();
+    const bool replaced = siblings_ > 0 && !std::ranges::contains(values, value_);
     if (values.size() == 1 || replaced || expired()) {
       value_ = merged(std::move(values));
       return Next::end;

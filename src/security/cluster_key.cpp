@@ -111,7 +111,7 @@ Result<ClusterKeys> parse_cluster_keys(std::string_view text) {
     Result<Authority> authority = make_authority(std::move(certificate), pem->keys);
     if (!authority) return std::unexpected(authority.error());
     ClusterKey key(std::make_shared<const Authority>(*std::move(authority)));
-    if (std::ranges::find(keys, key) == keys.end()) keys.push_back(std::move(key));
+    if (!std::ranges::contains(keys, key)) keys.push_back(std::move(key));
   }
   if (!pem->keys.empty())
     return fail(ErrorCode::invalid, "holds a private key without its certificate; copy the whole key file");

@@ -270,7 +270,7 @@ const std::string& TlsSession::fingerprint() const {
 
 bool TlsSession::trusted_by(const ClusterKeys& keys) const {
   const auto is_kept = [&](const std::string& fingerprint) {
-    return fingerprint.empty() || std::ranges::find(keys, fingerprint, &ClusterKey::fingerprint) != keys.end();
+    return fingerprint.empty() || std::ranges::contains(keys, fingerprint, &ClusterKey::fingerprint);
   };
   const Handshake& handshake = state_->handshake;
   // An unfinished handshake may yet use any key of its context.

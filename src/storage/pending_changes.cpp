@@ -45,7 +45,7 @@ void PendingChanges::clear() {
 }
 
 bool PendingChanges::hides(PartitionId partition, Token token) const {
-  return hides_all_ || std::ranges::find(partitions_, partition) != partitions_.end() ||
+  return hides_all_ || std::ranges::contains(partitions_, partition) ||
          std::ranges::find(writes_, Write{partition, token}) != writes_.end();
 }
 

@@ -402,9 +402,7 @@ void Connections::report_disconnected(Peer& peer) {
   driver_.tell(port::PeerDisconnected{peer.node});
 }
 
-bool Connections::is_lost(const Connection& connection) const {
-  return std::ranges::find(lost_, &connection) != lost_.end();
-}
+bool Connections::is_lost(const Connection& connection) const { return std::ranges::contains(lost_, &connection); }
 
 /// Destroys dropped connections, closing their sockets. Must not run inside a connection's callback.
 void Connections::destroy_lost() {

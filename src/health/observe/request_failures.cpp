@@ -38,8 +38,7 @@ constexpr std::array troubles{
 void RequestFailures::record(const port::AnswerClient& answer, Instant now) {
   if (others_.erase(answer.token) > 0 || port::is_own_request(answer.token)) return;
   const auto* failure = std::get_if<port::Failure>(&answer.reply);
-  if (failure == nullptr || std::ranges::find(troubles, failure->error.code, &FailureKind::code) == troubles.end())
-    return;
+  if (failure == nullptr || !std::ranges::contains(troubles, failure->error.code, &FailureKind::code)) return;
   std::erase_if(failures_, [&](const Failures& old) { return now - old.last > remembered; });
   const Duration second = std::chrono::floor<std::chrono::seconds>(now.since_start);
   auto same = std::ranges::find_if(

@@ -96,7 +96,7 @@ void take_next(DiskBatch& waiting, DiskBatch& next, bool small_before) {
     const ring::Key* key = written_key(command);
     const std::size_t bytes = large_bytes_of(command);
     const bool fits = bytes == 0 || taken == 0 || taken + bytes <= most;
-    const bool in_order = key == nullptr ? left.empty() : std::ranges::find(left, *key) == left.end();
+    const bool in_order = key == nullptr ? left.empty() : !std::ranges::contains(left, *key);
     if (!others_left && fits && in_order) {
       taken += bytes;
       return true;

@@ -15,7 +15,7 @@ void move_after(Json& object, const std::string& anchor, FieldNames names) {
   ensure(object.contains(anchor), "a result has lost a released field");
   Json ordered;
   for (const auto& member : object.items()) {
-    if (std::ranges::find(names, member.key()) == names.end()) ordered[member.key()] = std::move(member.value());
+    if (!std::ranges::contains(names, member.key())) ordered[member.key()] = std::move(member.value());
     if (member.key() != anchor) continue;
     for (const std::string& name : names) ordered[name] = object.value(name, Json());
   }

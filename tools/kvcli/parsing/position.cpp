@@ -72,7 +72,7 @@ class PlaceFinder {
     --lacking_;
     may_end_ = flag_->get_items_expected_min() <= 1;
     const auto own = grammar_.get_options();
-    if (!applies_flags_ || std::ranges::find(own, flag_) == own.end()) return;
+    if (!applies_flags_ || !std::ranges::contains(own, flag_)) return;
     try {
       flag_->clear();
       flag_->add_result(value);

@@ -18,9 +18,7 @@ constexpr std::pair<std::string_view, std::string_view> elsewhere[]{
 
 constexpr std::size_t edits_max = 2;
 
-bool has(const std::vector<std::string>& names, std::string_view name) {
-  return std::ranges::find(names, name) != names.end();
-}
+bool has(const std::vector<std::string>& names, std::string_view name) { return std::ranges::contains(names, name); }
 
 }  // namespace
 

@@ -75,7 +75,7 @@ std::string_view Request::field(std::string_view name) const {
   return found == fields.end() ? std::string_view{} : std::string_view(found->value);
 }
 
-bool Request::has(std::string_view name) const { return std::ranges::find(fields, name, &Field::name) != fields.end(); }
+bool Request::has(std::string_view name) const { return std::ranges::contains(fields, name, &Field::name); }
 
 Response::Response(std::uint16_t code, std::string_view content_type, Piece content) : status(code) {
   constexpr std::size_t usual_fields = 8;
@@ -96,7 +96,7 @@ void append_head(Bytes& out, const Response& response, bool keep_alive, WallTime
   else
     out += fmt::format("HTTP/1.1 {} {}\r\n", response.status, reason_of(response.status));
   for (const auto& [name, value] : response.fields) out.append(name).append(": ").append(value).append("\r\n");
-  if (std::ranges::find(response.fields, std::string_view("Cache-Control"), &Field::name) == response.fields.end())
+  if (!std::ranges::contains(response.fields, std::string_view("Cache-Control"), &Field::name))
     out += "Cache-Control: no-store\r\n";
   out += browser_headers;
   out += date_header(now);
