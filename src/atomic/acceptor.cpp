@@ -231,7 +231,7 @@ void Acceptor::promise(const Work& work, Open& key, storage::GetAnswer& row, Ste
   }
   if (causal::digest(row.object) == prepare.known)
     for (causal::Sibling& sibling : row.object.siblings) sibling.value.clear();
-  message.object = causal::encode(row.object);
+  message.object = causal::encode_compact(row.object);
   step.send(work.from, std::move(message));
 }
 

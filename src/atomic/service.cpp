@@ -79,7 +79,7 @@ struct Service::Roles {
     } else if constexpr (std::same_as<T, OwnPromise>) {
       proposer.on_promise(from, message.promise, std::move(message.row), step);
     } else if constexpr (std::same_as<T, wire::AtomicPromise>) {
-      proposer.on_promise(from, message, causal::decode_filled_object(message.object), step);
+      proposer.on_promise(from, message, causal::decode_filled_object(message.object, step.view.baselines), step);
     } else if constexpr (std::same_as<T, wire::AtomicAccepted>) {
       proposer.on_message(from, message, step);
     } else if constexpr (std::same_as<T, wire::AtomicChanged>) {

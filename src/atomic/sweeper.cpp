@@ -66,7 +66,7 @@ bool Sweeper::may_write(const ring::Key& key, std::uint64_t round) const {
 }
 
 void Sweeper::witness(NodeId proposer, const storage::Merge& copy) {
-  const auto row = causal::decode_filled_object(copy.object);
+  const auto row = causal::decode_filled_object(copy.object, step_.view.baselines);
   if (!row || row->siblings.empty()) return;
   const causal::Dot dot = std::ranges::max_element(row->siblings, {}, &causal::Sibling::hlc)->dot;
   sync_.witness(proposer, step_.version_of(copy.key), {copy.partition, dot.actor, dot.n});

@@ -20,6 +20,9 @@ enum class Bug : std::uint8_t {
   overwritten_kept,
   noted_before_merged,
   digest_over_values,
+  baselines_numbered,
+  lower_entry_omitted,
+  baseline_name_ignored,
 
   // storage
   tombstone_dropped,

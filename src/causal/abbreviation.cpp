@@ -27,6 +27,7 @@ Seen abbreviate(const Seen& seen, std::size_t gaps_max) {
       abbreviated.add(reference_to_set(actor, dots));
     }
   }
+  abbreviated.rebase(seen.base().baseline());
   return abbreviated;
 }
 

@@ -116,7 +116,7 @@ void strip_replaced_ids(Bytes& object) {
   auto decoded = decode_object(object);
   if (!decoded) return;
   for (Sibling& sibling : decoded->siblings) sibling.replaces = {};
-  encode_into(object, *decoded);
+  object = encode(*decoded);
 }
 
 }  // namespace starling::causal

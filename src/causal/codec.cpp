@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/byte_stream.hpp"
+#include "causal/baselines.hpp"
 #include "causal/compressed.hpp"
 
 namespace starling::causal {
@@ -13,6 +14,8 @@ namespace starling::causal {
 namespace {
 
 constexpr std::uint8_t format_version = 1;
+/// In place of the version, and followed by the name of a baseline. Contexts use 2 for another purpose.
+constexpr std::uint8_t format_compact = 3;
 constexpr std::uint8_t kind_value = 0;
 constexpr std::uint8_t kind_tombstone = 1;
 constexpr std::uint8_t kind_expiring_value = 2;  ///< has a deadline; written only after the upgrade is finished
@@ -45,16 +48,60 @@ Dot read_dot(ByteReader& in) {
   return {actor, n};
 }
 
-std::size_t bytes_max(const VersionVector& vector) {
-  return varint_bytes_max + vector.entries().size() * dot_bytes_max;
+// With a baseline, only the differences are listed. An actor is then its position there plus 1, or 0 and its id.
+
+void write(ByteWriter& out, ActorId actor, const Baseline& baseline) {
+  const std::size_t index = baseline.index_of(actor);
+  out.varint(index < baseline.entries.size() ? index + 1 : 0);
+  if (index == baseline.entries.size()) out.fixed64(actor.value);
 }
 
-void write(ByteWriter& out, const VersionVector& vector) {
-  out.varint(vector.entries().size());
-  for (const Dot& dot : vector.entries()) write(out, dot);
+/// Returns the baseline's entry for the next actor.
+Dot read_actor(ByteReader& in, const Baseline& baseline) {
+  const std::uint64_t place = in.varint();
+  if (place != 0 && place <= baseline.entries.size()) return baseline.entries[place - 1];
+  const ActorId actor{in.fixed64()};
+  in.require(place == 0 && actor && baseline[actor] == 0);
+  return {actor, 0};
 }
 
-VersionVector read_version_vector(ByteReader& in) {
+/// Returns the baseline of the compact encoding, or null if the plain one is as short.
+const Baseline* useful_baseline(const VersionVector& vector) {
+  return vector.baseline() && vector.differences().size() + 1 < vector.size() ? vector.baseline().get() : nullptr;
+}
+
+std::size_t bytes_max(const VersionVector& vector, const Baseline* baseline) {
+  return 2 * varint_bytes_max +
+         (baseline != nullptr ? vector.differences().size() : vector.size()) * (1 + dot_bytes_max);
+}
+
+void write(ByteWriter& out, const VersionVector& vector, const Baseline* baseline) {
+  if (vector.baseline() && baseline == nullptr) return write(out, VersionVector(vector.entries()), nullptr);
+  out.varint(vector.differences().size());
+  for (const Dot& dot : vector.differences()) {
+    if (baseline == nullptr) {
+      write(out, dot);
+    } else {
+      write(out, dot.actor, *baseline);
+      out.varint(dot.n);
+    }
+  }
+}
+
+VersionVector read_differences(ByteReader& in, const BaselinePtr& baseline) {
+  std::vector<Dot> differences(in.count(2));
+  ActorId previous;
+  for (Dot& dot : differences) {
+    const Dot shared = read_actor(in, *baseline);
+    dot = {shared.actor, in.varint()};
+    in.require(std::exchange(previous, dot.actor) < dot.actor && dot.n != shared.n && dot.n <= counter_max);
+    if (in.failed()) return {};
+  }
+  return {baseline, std::move(differences)};
+}
+
+VersionVector read_version_vector(ByteReader& in, const BaselinePtr& baseline) {
+  if (baseline) return read_differences(in, baseline);
   const std::size_t count = in.count(dot_bytes_min);
   if (count == 0) return {};  // as in most rows
   std::vector<Dot> entries;
@@ -109,7 +156,47 @@ DotSet read_dot_set(ByteReader& in, std::uint64_t& containers_left) {
   return {base, std::move(above)};
 }
 
-void write(ByteWriter& out, const Seen& seen) {
+void write_differences(ByteWriter& out, const Seen& seen, const Baseline& baseline) {
+  std::vector<ActorId> differing;
+  for (const Dot& entry : seen.base().differences()) differing.push_back(entry.actor);
+  for (const auto& [actor, dots] : seen.actors())
+    if (!dots.above().isEmpty()) differing.push_back(actor);
+  std::ranges::sort(differing);
+  differing.erase(std::ranges::unique(differing).begin(), differing.end());
+  out.varint(differing.size());
+  const DotSet none;
+  for (const ActorId actor : differing) {
+    const DotSet* dots = seen.find(actor);
+    write(out, actor, baseline);
+    write(out, dots != nullptr ? *dots : none);
+  }
+}
+
+Seen read_seen_differences(ByteReader& in, const BaselinePtr& baseline) {
+  Seen seen;
+  ActorId previous;
+  std::uint64_t containers_left = containers_max;
+  auto next = baseline->entries.begin();
+  for (std::size_t left = in.count(3); left > 0; --left) {
+    const Dot shared = read_actor(in, *baseline);
+    const DotSet dots = read_dot_set(in, containers_left);
+    in.require(std::exchange(previous, shared.actor) < shared.actor && dots != DotSet(shared.n, {}));
+    if (in.failed()) return {};
+    for (; next != baseline->entries.end() && next->actor <= shared.actor; ++next)
+      if (next->actor != shared.actor) seen.join(next->actor, {next->n, {}});
+    seen.join(shared.actor, dots);
+  }
+  for (; next != baseline->entries.end(); ++next) seen.join(next->actor, {next->n, {}});
+  seen.rebase(baseline);
+  return seen;
+}
+
+std::size_t bytes_max(const Seen& seen, const Baseline* baseline) {
+  return 2 * bytes_max(seen.base(), baseline);  // the writer grows if there are gaps
+}
+
+void write(ByteWriter& out, const Seen& seen, const Baseline* baseline) {
+  if (baseline != nullptr) return write_differences(out, seen, *baseline);
   out.varint(seen.actors().size());
   for (const auto& [actor, dots] : seen.actors()) {
     out.fixed64(actor.value);
@@ -117,7 +204,8 @@ void write(ByteWriter& out, const Seen& seen) {
   }
 }
 
-Seen read_seen(ByteReader& in) {
+Seen read_seen(ByteReader& in, const BaselinePtr& baseline) {
+  if (baseline) return read_seen_differences(in, baseline);
   const std::size_t count = in.count(dot_set_bytes_min);
   Seen seen;
   ActorId previous;
@@ -135,8 +223,8 @@ Seen read_seen(ByteReader& in) {
 
 // --- Objects ----------------------------------------------------------------------------------
 
-std::size_t bytes_max(const Object& object) {
-  std::size_t bytes = 1 + bytes_max(object.context) + varint_bytes_max;
+std::size_t bytes_max(const Object& object, const Baseline* baseline) {
+  std::size_t bytes = bytes_max(object.context, baseline) + varint_bytes_max;
   for (const Sibling& sibling : object.siblings)
     bytes += sibling_bytes_max + sibling.replaces.bytes().size() + sibling.value.size();
   return bytes;
@@ -154,8 +242,8 @@ void write(ByteWriter& out, const Sibling& sibling) {
   if (!sibling.tombstone) out.sized_bytes(sibling.value);
 }
 
-void write(ByteWriter& out, const Object& object) {
-  write(out, object.context);
+void write(ByteWriter& out, const Object& object, const Baseline* baseline) {
+  write(out, object.context, baseline);
   out.varint(object.siblings.size());
   for (const Sibling& sibling : object.siblings) write(out, sibling);
 }
@@ -182,8 +270,8 @@ void read_head(ByteReader& in, Sibling& sibling) {
   }
 }
 
-[[gnu::flatten]] Object read_object(ByteReader& in) {
-  Object object{.siblings = {}, .context = read_version_vector(in)};
+[[gnu::flatten]] Object read_object(ByteReader& in, const BaselinePtr& baseline) {
+  Object object{.siblings = {}, .context = read_version_vector(in, baseline)};
   object.siblings = std::vector<Sibling>(in.count(sibling_bytes_min));
   Dot previous;
   for (Sibling& sibling : object.siblings) {
@@ -197,99 +285,121 @@ void read_head(ByteReader& in, Sibling& sibling) {
 
 // --- The frame around each --------------------------------------------------------------------
 
+void write(ByteWriter& out, const PartitionState& state, const Baseline* baseline) {
+  // The counter is not written: what an actor that is not in doubt has issued is what was seen of it.
+  out.fixed64(state.actor().value_or(ActorId{}).value);
+  write(out, state.seen(), baseline);
+}
+
+std::size_t bytes_max(const PartitionState& state, const Baseline* baseline) {
+  return 8 + bytes_max(state.seen(), baseline);
+}
+
+/// `memory` must be empty.
 template <class T>
-Bytes framed(const T& value, std::size_t bytes, std::size_t room = 0) {
-  ByteWriter out(room + bytes);
+Bytes framed(const T& value, const Baseline* baseline, std::size_t room = 0, Bytes&& memory = {}) {
+  ByteWriter out(std::move(memory), room + 1 + bytes_max(value, baseline));
   out.leave_room(room);
-  out.byte(format_version);
-  write(out, value);
+  out.byte(baseline != nullptr ? format_compact : format_version);
+  if (baseline != nullptr) out.fixed64(baseline->name);
+  write(out, value, baseline);
   return std::move(out).take();
 }
 
 template <class Read>
-auto unframed(BytesView bytes, const char* what, Read read) -> Result<decltype(read(std::declval<ByteReader&>()))> {
+auto unframed(BytesView bytes, const Baselines* baselines, const char* what, Read read)
+    -> Result<decltype(read(std::declval<ByteReader&>(), BaselinePtr()))> {
   ByteReader in(bytes);
-  in.require(in.byte() == format_version);
-  auto value = read(in);
+  BaselinePtr baseline;
+  if (const std::uint8_t format = in.byte(); format != format_version) {
+    const std::uint64_t name = in.fixed64();
+    in.require(format == format_compact);
+    if (baselines == nullptr || in.failed()) return fail(ErrorCode::malformed, std::string("malformed ") + what);
+    baseline = baselines->find(name);
+    if (!baseline) return fail(ErrorCode::not_ready, "this node still lacks a baseline of its peers");
+  }
+  auto value = read(in, baseline);
   if (!in.finished()) return fail(ErrorCode::malformed, std::string("malformed ") + what);
   return value;
 }
 
 }  // namespace
 
-Bytes encode(const VersionVector& vector, std::size_t room) { return framed(vector, 1 + bytes_max(vector), room); }
-Bytes encode(const DotSet& dots) { return framed(dots, 1 + 2 * varint_bytes_max); }
-Bytes encode(const Seen& seen) { return framed(seen, 1 + varint_bytes_max + seen.actors().size() * 2 * dot_bytes_max); }
+Bytes encode(const VersionVector& vector, std::size_t room) { return framed(vector, nullptr, room); }
+Bytes encode(const Seen& seen) { return framed(seen, nullptr); }
+Bytes encode(const Object& object) { return framed(object, nullptr); }
+Bytes encode(const PartitionState& state) { return framed(state, nullptr); }
 
-Bytes encode(const Object& object) {
-  Bytes bytes;
-  encode_into(bytes, object);
-  return bytes;
-}
-
-void encode_into(Bytes& bytes, const Object& object) {
-  bytes.clear();
-  ByteWriter out(std::move(bytes), bytes_max(object));
+Bytes encode(const DotSet& dots) {
+  ByteWriter out(1 + 2 * varint_bytes_max);
   out.byte(format_version);
-  write(out, object);
-  bytes = std::move(out).take();
-}
-
-Bytes encode(const PartitionState& state) {
-  // The counter is not written: what an actor that is not in doubt has issued is what was seen of it.
-  ByteWriter out(1 + 8 + varint_bytes_max + state.seen().actors().size() * 2 * dot_bytes_max);
-  out.byte(format_version);
-  out.fixed64(state.actor().value_or(ActorId{}).value);
-  write(out, state.seen());
+  write(out, dots);
   return std::move(out).take();
 }
 
-Result<VersionVector> decode_version_vector(BytesView bytes) {
-  return unframed(bytes, "version vector", read_version_vector);
+Bytes encode_compact(const VersionVector& vector, std::size_t room) {
+  return framed(vector, useful_baseline(vector), room);
+}
+Bytes encode_compact(const Seen& seen) { return framed(seen, useful_baseline(seen.base())); }
+Bytes encode_compact(const Object& object) { return framed(object, useful_baseline(object.context)); }
+Bytes encode_compact(const PartitionState& state) { return framed(state, useful_baseline(state.seen().base())); }
+
+void encode_compact_into(Bytes& bytes, const Object& object) {
+  bytes.clear();
+  bytes = framed(object, useful_baseline(object.context), 0, std::move(bytes));
+}
+
+bool names_baseline(BytesView bytes) { return bytes.starts_with(static_cast<char>(format_compact)); }
+
+Result<VersionVector> decode_version_vector(BytesView bytes, const Baselines* baselines) {
+  return unframed(bytes, baselines, "version vector", read_version_vector);
 }
 
 Result<DotSet> decode_dot_set(BytesView bytes) {
-  return unframed(bytes, "dot set", [](ByteReader& in) {
+  return unframed(bytes, nullptr, "dot set", [](ByteReader& in, const BaselinePtr&) {
     std::uint64_t containers_left = containers_max;
     return read_dot_set(in, containers_left);
   });
 }
 
-Result<Seen> decode_seen(BytesView bytes) { return unframed(bytes, "set of seen dots", read_seen); }
+Result<Seen> decode_seen(BytesView bytes, const Baselines* baselines) {
+  return unframed(bytes, baselines, "set of seen dots", read_seen);
+}
 
-Result<Object> decode_object(BytesView bytes) { return unframed(bytes, "object", read_object); }
+Result<Object> decode_object(BytesView bytes, const Baselines* baselines) {
+  return unframed(bytes, baselines, "object", read_object);
+}
 
-Result<Object> decode_stored_object(BytesView bytes) {
-  auto object = decode_object(bytes);
+Result<Object> decode_stored_object(BytesView bytes, const Baselines* baselines) {
+  auto object = decode_object(bytes, baselines);
   if (object)
     for (const Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
   return object;
 }
 
 Result<bool> holds_unseen(BytesView object, const Seen& seen) {
-  return unframed(object, "object", [&](ByteReader& in) {
-    read_version_vector(in);
-    bool unseen = false;
-    for (std::size_t left = in.count(sibling_bytes_min); left > 0; --left) {
-      BytesView value;
-      unseen |= !seen.contains(read_sibling(in, value).dot);
-    }
-    return unseen;
-  });
+  ByteReader in(object);
+  bool unseen = false;
+  for (std::uint64_t left = skip_to_siblings(in); left > 0 && !in.failed(); --left) {
+    BytesView value;
+    unseen |= !seen.contains(read_sibling(in, value).dot);
+  }
+  if (!in.finished()) return fail(ErrorCode::malformed, "malformed object");
+  return unseen;
 }
 
-Result<Object> decode_filled_object(BytesView bytes) {
-  return unframed(bytes, "filled object", [](ByteReader& in) {
-    Object object = read_object(in);
+Result<Object> decode_filled_object(BytesView bytes, const Baselines* baselines) {
+  return unframed(bytes, baselines, "filled object", [](ByteReader& in, const BaselinePtr& baseline) {
+    Object object = read_object(in, baseline);
     in.require(object.filled());
     return object;
   });
 }
 
-Result<PartitionState> decode_partition_state(BytesView bytes) {
-  return unframed(bytes, "partition state", [](ByteReader& in) {
+Result<PartitionState> decode_partition_state(BytesView bytes, const Baselines* baselines) {
+  return unframed(bytes, baselines, "partition state", [](ByteReader& in, const BaselinePtr& baseline) {
     const ActorId actor{in.fixed64()};
-    Seen seen = read_seen(in);
+    Seen seen = read_seen(in, baseline);
     const std::uint64_t counter = seen.max(actor);
     PartitionState state(actor, counter, std::move(seen));
     in.require(state.actor().value_or(ActorId{}) == actor);
@@ -298,8 +408,17 @@ Result<PartitionState> decode_partition_state(BytesView bytes) {
 }
 
 std::uint64_t skip_to_siblings(ByteReader& in) {
-  in.require(in.byte() == format_version);
-  for (std::size_t left = in.count(dot_bytes_min); left > 0; --left) read_dot(in);
+  const std::uint8_t format = in.byte();
+  if (format == format_version) {
+    for (std::size_t left = in.count(dot_bytes_min); left > 0; --left) read_dot(in);
+  } else {
+    in.require(format == format_compact);
+    in.fixed64();
+    for (std::size_t left = in.count(2); left > 0; --left) {
+      if (in.varint() == 0) in.fixed64();
+      in.varint();
+    }
+  }
   return in.varint();
 }
 

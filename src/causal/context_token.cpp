@@ -25,7 +25,7 @@ std::size_t vector_offset(BytesView token) {
 
 /// Returns a token without its tag.
 Bytes unsigned_context(const VersionVector& seen, BytesView ids) {
-  Bytes token = encode(seen, ids.empty() ? sizeof(Mac) : ids_offset + ids.size());
+  Bytes token = encode_compact(seen, ids.empty() ? sizeof(Mac) : ids_offset + ids.size());
   if (ids.empty()) return token;
   token[sizeof(Mac)] = ids_follow;
   token[ids_offset - 1] = static_cast<char>(ids.size());
@@ -83,7 +83,7 @@ Bytes seal_contexts(const Secret& secret, std::span<const Token> keys, const Ver
   return std::move(out).take();
 }
 
-Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token) {
+Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token, const Baselines* baselines) {
   if (token.empty()) return VersionVector{};
   if (token.size() > context_bytes_max)
     return fail(ErrorCode::bad_context, "the context is longer than 65,536 bytes; read the key again");
@@ -93,8 +93,8 @@ Result<VersionVector> open_context(const Secret& secret, Token key, BytesView to
   if (in.failed() || !equal(mac, view(mac_of_context(secret, key, vector))))
     return fail(ErrorCode::bad_context,
                 "this context was not given out by this cluster for this key; read the key again");
-  auto seen = decode_version_vector(token.substr(vector_offset(token)));
-  if (!seen)
+  auto seen = decode_version_vector(token.substr(vector_offset(token)), baselines);
+  if (!seen && seen.error().code != ErrorCode::not_ready)
     return fail(ErrorCode::bad_context, "this context is of a format that this node does not know; read the key again");
   return seen;
 }

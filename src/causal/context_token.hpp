@@ -9,6 +9,8 @@
 
 namespace starling::causal {
 
+class Baselines;
+
 inline constexpr std::size_t context_bytes_max = 64 * 1024;
 
 /// What a client carries from a read to its next write: the version vector it has seen, bound to
@@ -25,8 +27,9 @@ Bytes seal_contexts(const Secret& secret, std::span<const Token> keys, const Ver
                     std::span<const std::uint64_t> requests = {});
 
 /// `bad_context` for one of another key, of another cluster, forged, cut short or too long (64 KiB).
-/// An empty token is the empty context: "I have seen nothing".
-Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token);
+/// An empty token is the empty context: "I have seen nothing". `not_ready` if it names a baseline that is missing.
+Result<VersionVector> open_context(const Secret& secret, Token key, BytesView token,
+                                   const Baselines* baselines = nullptr);
 /// Returns the ids of a token that open_context() has accepted.
 WriteIds ids_in_context(BytesView token);
 

@@ -77,7 +77,8 @@ void join_into(Object& x, Object&& y) {
   x.siblings = join_siblings(x, y);
   if (planted(Bug::smaller_sibling_dropped) && !x.siblings.empty())
     x.siblings.erase(x.siblings.begin(), x.siblings.end() - 1);
-  if (x.context.entries().size() < y.context.entries().size()) std::swap(x.context, y.context);  // the longer has room
+  if (x.context.differences().size() < y.context.differences().size())
+    std::swap(x.context, y.context);  // the longer has room
   x.context.join(y.context);
 }
 

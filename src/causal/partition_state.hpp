@@ -41,6 +41,8 @@ class PartitionState {
   /// of is here too (else fill() would take what has not arrived for replaced). Notices amnesia likewise.
   void join_seen(const Seen& other);
 
+  void rebase(const BaselinePtr& baseline) { seen_.rebase(baseline); }
+
   /// None before the first put and while in doubt.
   std::optional<ActorId> actor() const;
   /// How many dots the actor has issued; 0 where there is none.

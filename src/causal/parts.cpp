@@ -30,6 +30,7 @@ std::size_t end_of_part(const std::vector<Sibling>& siblings, std::size_t from, 
 
 /// Returns the context without the siblings from `end` on and their actors' later dots, or any alias of these.
 VersionVector context_before(const Object& object, std::size_t end) {
+  if (end == object.siblings.size()) return object.context;
   // A join takes a sibling that is covered but absent for replaced. So a part must cover none that is still to come.
   auto left_out = object.siblings.begin() + static_cast<std::ptrdiff_t>(end);
   std::vector<Dot> entries;
@@ -37,9 +38,11 @@ VersionVector context_before(const Object& object, std::size_t end) {
     while (left_out != object.siblings.end() && left_out->dot.actor < entry.actor) ++left_out;
     if (left_out != object.siblings.end() && left_out->dot.actor == entry.actor)
       entry.n = std::min(entry.n, left_out->dot.n - 1);
-    if (entry.n != 0 && (end == object.siblings.size() || !is_alias(entry.actor))) entries.push_back(entry);
+    if (entry.n != 0 && !is_alias(entry.actor)) entries.push_back(entry);
   }
-  return VersionVector(std::move(entries));
+  VersionVector context(std::move(entries));
+  context.rebase(object.context.baseline());
+  return context;
 }
 
 }  // namespace

@@ -27,6 +27,7 @@ void Seen::join(const Seen& other) {
     *this = other;
   else
     for (const auto& [actor, dots] : other.actors_) join(actor, dots);
+  rebase(other.base_.baseline());
 }
 
 void Seen::join(ActorId actor, const DotSet& dots) {
@@ -40,6 +41,7 @@ Seen Seen::intersection(const Seen& other) const {
   Seen both;
   for (const auto& [actor, dots] : actors_)
     if (const DotSet* theirs = other.find(actor)) both.join(actor, dots.intersection(*theirs));
+  both.rebase(base_.baseline());
   return both;
 }
 
@@ -64,6 +66,7 @@ Seen Seen::up_to(const VersionVector& limits) const {
 VersionVector Seen::maxima() const {
   VersionVector highest;
   for (const auto& [actor, dots] : actors_) highest.advance({actor, dots.max()});
+  highest.rebase(base_.baseline());
   return highest;
 }
 

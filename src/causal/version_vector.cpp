@@ -26,6 +26,7 @@ VersionVector::VersionVector(std::vector<Dot> entries) : entries_(std::move(entr
 }
 
 bool VersionVector::covers(const VersionVector& other) const {
+  if (baseline_ || other.baseline_) return covers_with_baseline(other);
   auto mine = entries_.begin();
   for (const Dot& theirs : other.entries_) {
     mine = seek(mine, entries_.end(), theirs.actor);
@@ -35,8 +36,11 @@ bool VersionVector::covers(const VersionVector& other) const {
 }
 
 void VersionVector::advance(Dot dot) {
+  constexpr std::size_t walked_max = 16;
   if (dot.n == 0) return;
-  const auto it = seek(entries_.begin(), entries_.end(), dot.actor);
+  if (baseline_) return advance_with_baseline(dot);
+  const auto it = entries_.size() <= walked_max ? seek(entries_.begin(), entries_.end(), dot.actor)
+                                                : std::ranges::lower_bound(entries_, dot.actor, {}, &Dot::actor);
   if (it != entries_.end() && it->actor == dot.actor)
     it->n = std::max(it->n, dot.n);
   else
@@ -44,6 +48,7 @@ void VersionVector::advance(Dot dot) {
 }
 
 void VersionVector::join(const VersionVector& other) {
+  if (baseline_ || other.baseline_) return join_with_baseline(other);
   std::size_t missing = 0;
   auto mine = entries_.begin();
   for (const Dot& theirs : other.entries_) {
@@ -72,6 +77,7 @@ void VersionVector::join(const VersionVector& other) {
 }
 
 void VersionVector::drop_covered_by(const VersionVector& other) {
+  if (baseline_ || other.baseline_) return drop_with_baseline(other);
   auto theirs = other.entries_.begin();
   std::erase_if(entries_, [&](const Dot& mine) {
     theirs = seek(theirs, other.entries_.end(), mine.actor);

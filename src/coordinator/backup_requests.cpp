@@ -14,7 +14,7 @@ namespace {
 /// Decodes a key's state from a backup, with its original values. Fails if members that run an older release would
 /// misread it.
 Result<causal::Object> decode_saved_state(BytesView bytes, const View& view) {
-  auto state = decode_peer_object(bytes);
+  auto state = decode_peer_object(bytes, view.baselines);
   // No part of causal::encode_in_parts() holds more than the largest value.
   if (auto valid = state ? causal::decompress_values(*state, compressible_bytes_max) : Result<>(); !valid)
     return std::unexpected(std::move(valid.error()));

@@ -34,7 +34,7 @@ Progress CollectionsRequest::on_storage(Result<storage::Answer> answer, Step& st
 }
 
 Progress CollectionsRequest::on_message(NodeId from, const wire::ScanReply& reply, Step& step) {
-  return take(from, reply.error ? std::unexpected(*reply.error) : decode_page(reply), step);
+  return take(from, reply.error ? std::unexpected(*reply.error) : decode_page(reply, step.view.baselines), step);
 }
 
 Progress CollectionsRequest::take(NodeId from, const Result<storage::ScanAnswer>& page, Step& step) {

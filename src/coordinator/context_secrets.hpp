@@ -12,11 +12,12 @@ inline const Secret& signing_secret(const Secret& founders, const ring::Policy& 
 
 /// Opens a context that is signed with any secret that the policy accepts.
 inline Result<causal::VersionVector> open_context(const Secret& founders, const ring::Policy& policy, Token key,
-                                                  BytesView context) {
-  auto seen = causal::open_context(signing_secret(founders, policy), key, context);
-  if (seen || !policy.secret || policy.secret_stage == ring::SecretStage::exclusive) return seen;
+                                                  BytesView context, const causal::Baselines* baselines = nullptr) {
+  auto seen = causal::open_context(signing_secret(founders, policy), key, context, baselines);
+  const bool is_authentic = seen || seen.error().code == ErrorCode::not_ready;
+  if (is_authentic || !policy.secret || policy.secret_stage == ring::SecretStage::exclusive) return seen;
   const bool announced = policy.secret_stage == ring::SecretStage::announced;
-  return causal::open_context(announced ? *policy.secret : founders, key, context);
+  return causal::open_context(announced ? *policy.secret : founders, key, context, baselines);
 }
 
 }  // namespace starling::coordinator

@@ -10,7 +10,11 @@ namespace starling::coordinator {
 
 Result<causal::VersionVector> open_context(Token key, BytesView context, const Step& step) {
   const ring::Ring& ring = step.view.ring;
-  auto seen = open_context(step.founders_secret, ring.policy(), key, context);
+  auto seen = open_context(step.founders_secret, ring.policy(), key, context, step.view.baselines);
+  if (!seen && seen.error().code == ErrorCode::not_ready) {
+    if (step.view.has_all_baselines) return fail(ErrorCode::bad_context, lost_baseline_message);
+    return fail(ErrorCode::not_ready, missing_baseline_message);
+  }
   const auto is_reachable = [&](const ring::Member& member) { return step.reachable(member.id); };
   if (seen || ring.policy().secret ||
       2 * std::ranges::count_if(ring.members(), is_reachable) > std::ssize(ring.members()))

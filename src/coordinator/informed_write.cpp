@@ -85,7 +85,7 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
   const bool is_stored_put = std::holds_alternative<PlainPut>(intent_) && causal::has_attempt(current, write_id_);
   if (is_stored_put || can_record_retry(write_.partition, step.view, step.self)) {
     write_.recorded = true;
-    write_.base = causal::encode(current);
+    write_.base = causal::encode_compact(current);
     write_.repeat = !is_stored_put;
     write_.tombstone |= causal::has_found_nothing(current, write_id_) || read_.attempt_found_nothing();
     if (write_.repeat) {
@@ -103,7 +103,7 @@ Progress InformedWrite::repeat(causal::Object& current, Step& step) {
 }
 
 Progress InformedWrite::join(const causal::Object& state, Step& step) {
-  write_.value = causal::encode(state);
+  write_.value = causal::encode_compact(state);
   if (write_.value.size() > wire::object_bytes_max)
     return read_.found_attempt() ? doubt(step) : give_up(siblings_too_large(), step);
   stage_ = Stage::join;
@@ -185,7 +185,7 @@ Progress InformedWrite::decide(const SavedState& saved, const causal::Object& cu
       std::ranges::any_of(causal::live_dots(current), goes)) {
     write_.tombstone = true;
     write_.hlc = HybridClock::bounded(0, step.view.time);
-    write_.base = causal::encode(causal::join(current, saved.state));
+    write_.base = causal::encode_compact(causal::join(current, saved.state));
     return write_if(true, step);
   }
   // A replica that lags must get the replacements too, or it would be left with neither.
@@ -211,7 +211,7 @@ Progress InformedWrite::decide(Touch, const causal::Object& current, Step& step)
       write_.confirm_by = safe_until;
   }
   write_.value = causal::touch_targets(current, now);
-  write_.base = causal::encode(current);
+  write_.base = causal::encode_compact(current);
   // A retry that finds nothing still leaves its record, and is answered like a delete.
   if (shown.empty() && write_.recorded && can_record_retry(write_.partition, step.view, step.self))
     write_.repeat = write_.tombstone = true;
@@ -225,7 +225,7 @@ Progress InformedWrite::decide(Expiry expiry, causal::Object& current, Step& ste
   };
   const bool changes = causal::remove_expired(current, due, defaults_for(write_.key, step.view).replace);
   std::erase_if(current.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
-  write_.base = causal::encode(current);
+  write_.base = causal::encode_compact(current);
   return write_if(changes, step);
 }
 

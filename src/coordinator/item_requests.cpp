@@ -55,7 +55,7 @@ void Coordinator::on_client(port::ClientToken client, port::ItemWatchRequest req
   if (!item) return refuse(client, item.error(), out);
   const Secret& secret = state_->requests.step_at(*deadline, view, out).founders_secret;
   apply_bucket(request, *item, defaults_for(*item, view).r, view);
-  auto position = decode_position(request.position, request.range, secret);
+  auto position = decode_position(request.position, request.range, secret, {view.baselines, view.has_all_baselines});
   if (!position) return refuse(client, position.error(), out);
   const auto added =
       state_->watches.add({client, *deadline}, {std::move(request), *std::move(position)}, view.now, out);

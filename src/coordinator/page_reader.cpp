@@ -150,7 +150,7 @@ Progress PageReader::on_message(NodeId from, const wire::ScanReply& reply, Step&
   const auto place = round_->asking.awaited(from);
   if (!place) return Progress::waiting;
   if (reply.error) return failed(*place, reply.error->code, step);
-  return take(*place, decode_page(reply), step);
+  return take(*place, decode_page(reply, step.view.baselines), step);
 }
 
 Result<> PageReader::add_page(storage::ScanAnswer page, const ring::Ring& ring) {
@@ -180,9 +180,9 @@ Progress PageReader::take(std::uint32_t place, Result<storage::ScanAnswer> page,
     return on_extra_page(page ? &*page : nullptr, step);
   }
   if (const auto added = page ? add_page(*std::move(page), step.view.ring) : std::unexpected(page.error()); !added) {
-    step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, asking.replicas()[place],
-                    added.error().message);
-    return failed(place, ErrorCode::malformed, step);
+    step.out.notice_undecodable(asking.replicas()[place], added.error());
+    return failed(place, added.error().code == ErrorCode::not_ready ? ErrorCode::not_ready : ErrorCode::malformed,
+                  step);
   }
   asking.answered(place);
   round_->places.push_back(place);

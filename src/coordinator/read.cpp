@@ -80,10 +80,10 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
     take_memory(memory, nullptr);
     return take_digest(*place, reply.digest, step);
   }
-  auto object = decode_peer_object(reply.object);
+  auto object = decode_peer_object(reply.object, step.view.baselines);
   if (!object) {
-    step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, object.error().message);
-    return failed(*place, ErrorCode::malformed, step);
+    step.out.notice_undecodable(from, object.error());
+    return failed(*place, object.error().code, step);
   }
   take_memory(memory, &*object);
   if (reply.is_outline) attempt_->outlines |= Quorum::bit(*place);

@@ -57,7 +57,7 @@ causal::Object join_and_repair(const ring::Key& key, PartitionId partition, cons
   const auto dots = dots_of(joined);
   std::erase_if(held, [&](const Held& one) { return one.dots == dots; });
   if (held.empty()) return joined;
-  const Bytes bytes = causal::encode(joined);
+  const Bytes bytes = causal::encode_compact(joined);
   for (const Held& behind : held) {
     const bool ours = behind.node == step.self;
     if (!ours && bytes.size() > wire::object_bytes_max) continue;  // left to anti-entropy, which has it go in parts

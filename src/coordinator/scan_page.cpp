@@ -55,20 +55,20 @@ void drop_reaped(storage::ScanAnswer& page, storage::ScanAnswer& other, RowOrder
 
 }  // namespace
 
-Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply) {
+Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply, const causal::Baselines* baselines) {
   storage::ScanAnswer page{.verified = reply.verified, .summary = reply.summary, .confirmed = reply.confirmed};
   page.rows.reserve(reply.rows.size());
   for (const auto& row : reply.rows) {
     auto key = ring::Key::from_bytes(row.key);
     if (!key) return std::unexpected(std::move(key.error()));
-    auto object = decode_peer_object(row.object);
+    auto object = decode_peer_object(row.object, baselines);
     if (!object) return std::unexpected(std::move(object.error()));
     page.rows.push_back({std::move(*key), std::move(*object)});
   }
-  auto absent = reply.absent.empty() ? causal::Object() : decode_peer_object(reply.absent);
+  auto absent = reply.absent.empty() ? causal::Object() : decode_peer_object(reply.absent, baselines);
   if (!absent) return std::unexpected(std::move(absent.error()));
   page.absent.context = std::move(absent->context);
-  auto seen = reply.seen.empty() ? causal::Seen() : causal::decode_seen(reply.seen);
+  auto seen = reply.seen.empty() ? causal::Seen() : causal::decode_seen(reply.seen, baselines);
   if (!seen) return std::unexpected(std::move(seen.error()));
   page.seen = *std::move(seen);
   page.lacks_deletes = reply.lacks_deletes;

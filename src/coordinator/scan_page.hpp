@@ -22,7 +22,7 @@ struct RowOrder {
 };
 
 /// A page that a peer has sent, decoded.
-Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply);
+Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply, const causal::Baselines* baselines = nullptr);
 
 /// Whether a page can be the answer to a scan from `from` on: rows of that partition in strictly
 /// ascending order behind the cursor, none beyond what it speaks for, and some way forward.

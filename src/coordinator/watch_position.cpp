@@ -6,6 +6,7 @@
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/codec.hpp"
+#include "coordinator/contexts.hpp"
 
 namespace starling::coordinator {
 
@@ -22,6 +23,7 @@ Mac position_mac(BytesView body, const ring::ItemRange& range, const Secret& sec
 void join_without_references(causal::Seen& into, const causal::Seen& other) {
   for (const auto& [actor, dots] : other.actors())
     if (!causal::may_be_reference(dots)) into.join(actor, dots);
+  into.rebase(other.base().baseline());
 }
 
 }  // namespace
@@ -77,9 +79,9 @@ void WatchPosition::advance(BytesView sort_key, const causal::Seen& delivered) {
 }
 
 void write_position(ByteWriter& out, const WatchPosition& position) {
-  out.sized_bytes(causal::encode(position.covered));
+  out.sized_bytes(causal::encode_compact(position.covered));
   out.sized_bytes(position.reached);
-  out.sized_bytes(causal::encode(position.passed));
+  out.sized_bytes(causal::encode_compact(position.passed));
   out.byte(position.first_pass ? 1 : 0);
   if (const auto& history = position.history) {
     out.varint(history->lineage.value);
@@ -87,31 +89,33 @@ void write_position(ByteWriter& out, const WatchPosition& position) {
     out.varint(history->version.value);
     causal::Seen implied;
     join_without_references(implied, position.covered);
-    out.sized_bytes(causal::encode(implied.covers(position.known) ? causal::Seen() : position.known));
+    out.sized_bytes(causal::encode_compact(implied.covers(position.known) ? causal::Seen() : position.known));
     out.byte(position.is_behind ? 1 : 0);
     out.varint(position.missing_since.unix_ms);
-    if (!position.unsettled.empty()) out.sized_bytes(causal::encode(position.unsettled));
+    if (!position.unsettled.empty()) out.sized_bytes(causal::encode_compact(position.unsettled));
   }
 }
 
-std::optional<WatchPosition> read_position(BytesView bytes) {
+Result<WatchPosition> read_position(BytesView bytes, const KnownBaselines& known) {
   ByteReader in(bytes);
-  auto covered = causal::decode_seen(in.sized_bytes());
-  const BytesView reached = in.sized_bytes();
-  auto passed = causal::decode_seen(in.sized_bytes());
-  const bool first_pass = in.byte() != 0;
-  if (!covered || !passed) return std::nullopt;
-  WatchPosition position{*std::move(covered), Bytes(reached), *std::move(passed), first_pass};
-  if (!in.finished()) {
+  bool lacks_baseline = false;
+  const auto read_seen = [&] {
+    auto seen = causal::decode_seen(in.sized_bytes(), known.baselines);
+    lacks_baseline |= !seen && seen.error().code == ErrorCode::not_ready;
+    in.require(seen.has_value());
+    return std::move(seen).value_or(causal::Seen());
+  };
+  WatchPosition position{read_seen(), Bytes(in.sized_bytes()), read_seen(), in.byte() != 0};
+  if (!in.rest().empty()) {
     position.history = WatchPosition::History{{in.varint()}, in.byte() != 0, {in.varint()}};
-    auto known = causal::decode_seen(in.sized_bytes());
+    position.known = read_seen();
     position.is_behind = in.byte() != 0;
     position.missing_since = {in.varint()};
-    auto unsettled = in.finished() ? causal::Seen() : causal::decode_seen(in.sized_bytes());
-    if (!known || !unsettled || !in.finished()) return std::nullopt;
-    position.known = *std::move(known);
-    position.unsettled = *std::move(unsettled);
+    if (!in.rest().empty()) position.unsettled = read_seen();
   }
+  if (lacks_baseline && known.are_all) return fail(ErrorCode::position_expired, "the cluster was rolled back");
+  if (lacks_baseline) return fail(ErrorCode::not_ready, missing_baseline_message);
+  if (!in.finished()) return fail(ErrorCode::malformed, "malformed position");
   position.add_known(position.covered);
   position.add_known(position.passed);
   return position;
@@ -125,7 +129,8 @@ Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const 
   return Bytes(mac.begin(), mac.end()) + body;
 }
 
-Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& range, const Secret& secret) {
+Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& range, const Secret& secret,
+                                      const KnownBaselines& known) {
   if (bytes.empty()) return WatchPosition{};
   const auto foreign = [] {
     return fail(ErrorCode::invalid,
@@ -141,8 +146,10 @@ Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& ra
     if (!same_secret(mac, position_mac(in.rest(), other, secret))) return foreign();
     return std::unexpected(position_expired(item_kind_changed));
   }
-  if (auto position = read_position(in.rest())) return *std::move(position);
-  return foreign();
+  auto position = read_position(in.rest(), known);
+  if (position || position.error().code == ErrorCode::not_ready) return position;
+  if (position.error().code == ErrorCode::malformed) return foreign();
+  return std::unexpected(position_expired(position.error().message));
 }
 
 Error position_expired(std::string_view cause) {

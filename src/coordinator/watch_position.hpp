@@ -7,6 +7,7 @@
 #include "base/error.hpp"
 #include "base/hash.hpp"
 #include "base/time.hpp"
+#include "causal/codec.hpp"
 #include "causal/seen.hpp"
 #include "format/item.hpp"
 
@@ -66,13 +67,20 @@ struct WatchPosition {
 
 /// Appends the position, which nothing protects.
 void write_position(ByteWriter& out, const WatchPosition& position);
-/// Decodes all of `bytes`, which write_position() has made.
-std::optional<WatchPosition> read_position(BytesView bytes);
+/// As in port::View.
+struct KnownBaselines {
+  const causal::Baselines* baselines{};
+  bool are_all{};
+};
+/// Decodes all of `bytes`, which write_position() has made. For an unknown baseline it fails with `not_ready`, or with
+/// `position_expired` and only the cause.
+Result<WatchPosition> read_position(BytesView bytes, const KnownBaselines& known);
 
 /// Returns the bytes that a client carries, bound to the range by a MAC.
 Bytes encode(const WatchPosition& position, const ring::ItemRange& range, const Secret& secret);
 /// Empty bytes are the start. Fails with `invalid` for the position of another range or cluster.
-Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& range, const Secret& secret);
+Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& range, const Secret& secret,
+                                      const KnownBaselines& known = {});
 /// Returns the error that tells a consumer to start again.
 Error position_expired(std::string_view cause);
 inline constexpr std::string_view item_kind_changed = "the bucket has changed between plain and atomic items";

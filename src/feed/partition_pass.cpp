@@ -26,6 +26,7 @@ causal::Seen seen_by_readers(const port::StatesReply& read, const PartitionNames
   // Dots that a reference stands for would pile up in the position.
   if (std::ranges::none_of(names.held.actors(), causal::may_be_reference, &causal::Seen::Entry::second))
     for (const causal::Dot& dot : read.dots) seen.add(dot);
+  seen.rebase(read.base.baseline());
   return seen;
 }
 

@@ -56,7 +56,8 @@ Bytes encode(const Position& position, BytesView scope, const Secret& secret) {
   return encrypt_with(key, plain, [&] { return words.rest().empty() ? 0 : words.fixed64(); });
 }
 
-Result<Position> decode(BytesView bytes, BytesView scope, const Secret& secret) {
+Result<Position> decode(BytesView bytes, BytesView scope, const Secret& secret,
+                        const coordinator::KnownBaselines& known) {
   const Bytes plain = decrypt_with(secret_for(scope, secret), bytes).value_or(Bytes());
   ByteReader in(plain);
   in.require(in.byte() == position_format);
@@ -65,7 +66,10 @@ Result<Position> decode(BytesView bytes, BytesView scope, const Secret& secret) 
                     .rules = {in.varint(), in.varint()}};
   position.partitions.resize(in.count(1));
   for (WatchPosition& partition : position.partitions) {
-    auto read = coordinator::read_position(in.sized_bytes());
+    auto read = coordinator::read_position(in.sized_bytes(), known);
+    if (!read && read.error().code == ErrorCode::not_ready) return std::unexpected(read.error());
+    if (!read && read.error().code == ErrorCode::position_expired)
+      return std::unexpected(expired(read.error().message));
     in.require(read.has_value());
     if (read) partition = *std::move(read);
   }

@@ -37,7 +37,8 @@ struct Position {
 /// `scope` names the cluster and the part of it that the position is for.
 Bytes encode(const Position& position, BytesView scope, const Secret& secret);
 /// Fails with `invalid` unless encode() has made the bytes for this scope.
-Result<Position> decode(BytesView bytes, BytesView scope, const Secret& secret);
+Result<Position> decode(BytesView bytes, BytesView scope, const Secret& secret,
+                        const coordinator::KnownBaselines& known = {});
 
 /// Returns the error that tells a reader to start again.
 Error expired(std::string_view cause);

@@ -68,6 +68,8 @@ Duration pause_for(const Position& position, WallTime now) {
   return search_interval - std::chrono::milliseconds(std::min<std::uint64_t>(age_ms, search_interval / 1ms));
 }
 
+coordinator::KnownBaselines known_baselines(const port::View& view) { return {view.baselines, view.has_all_baselines}; }
+
 }  // namespace
 
 /// A request that waits for changes.
@@ -123,7 +125,7 @@ Result<Position> Service::position_of(const port::FeedRequest& request) const {
   if (auto admitted = admit(); !admitted) return std::unexpected(admitted.error());
   if (auto known = check_consumer(request); !known) return std::unexpected(known.error());
   if (request.position.empty()) return Position{std::vector<WatchPosition>(runner_.ring().partitions())};
-  return decode(request.position, scope_of(request.bucket), secret_);
+  return decode(request.position, scope_of(request.bucket), secret_, known_baselines(runner_.view()));
 }
 
 void Service::on_client(port::ClientToken client, port::FeedRequest request) {
@@ -170,7 +172,9 @@ void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Ca
     if (partition.value >= is_named.size() || is_named[partition.value])
       return reply(fail(ErrorCode::malformed, "a request for changes names a partition twice, or an unknown one"));
     is_named[partition.value] = true;
-    const auto position = bytes.empty() ? Position{{WatchPosition{}}} : decode(bytes, scope_of(partition), secret_);
+    Result<Position> position = Position{{WatchPosition{}}};
+    if (!bytes.empty()) position = decode(bytes, scope_of(partition), secret_, known_baselines(runner_.view()));
+    if (!position && position.error().code == ErrorCode::not_ready) return reply(std::unexpected(position.error()));
     poll.partitions.emplace_back(partition, position ? position->partitions.front() : WatchPosition{});
     if (!position) poll.partitions.back().error = expired("its position is of another cluster");
   }

@@ -26,7 +26,7 @@ constexpr int discard_rest_factor = 50;
 
 bool is_expired_payload(const storage::HintedObject& hint, const Step& step) {
   if (!hint.has_payload) return false;
-  const auto object = causal::decode_filled_object(hint.object);
+  const auto object = causal::decode_filled_object(hint.object, step.view.baselines);
   return object && object->live() && causal::visible(*object, step.view.time.earliest.unix_ms, false).empty();
 }
 
@@ -159,7 +159,7 @@ void Delivery::send(Bytes object, storage::SettleHints::Delivered hint, Duration
 }
 
 void Delivery::deliver_in_parts(storage::HintedObject hint, Step& step) {
-  auto object = causal::decode_filled_object(hint.object);
+  auto object = causal::decode_filled_object(hint.object, step.view.baselines);
   // In the first version a sibling that comes without its value is an empty one.
   if (!object || !step.view.peers.supports(target_, ring::Feature::object_parts)) {
     trouble_ = true;
@@ -173,7 +173,7 @@ void Delivery::deliver_in_parts(storage::HintedObject hint, Step& step) {
 
 void Delivery::send_part(Step& step) {
   deadline_ = step.view.now + part_patience;
-  send(causal::encode(large_->parts.next()), large_->hint, part_patience, step);
+  send(causal::encode_compact(large_->parts.next()), large_->hint, part_patience, step);
 }
 
 void Delivery::move_on(std::vector<storage::HintedObject> strays, Step& step) {

@@ -41,7 +41,7 @@ Cluster::Cluster(Rooms& rooms, ring::Ring ring)
       recovering(rooms.recovering),
       conductor(boot.node, votes),
       new_lineage(boot.node, Random(boot.nonce)),
-      replica({}, boot.node, rooms.random.fork()),
+      replica({}, boot.node, rooms.random.fork(), &baseline_exchange.baselines()),
       handoff({.period = config.handoff_period}, boot.node, rooms.random.fork()),
       transfer(config.transfer, boot.node, Random(boot.nonce)),
       repair(config.repair, boot, transfer, rooms.random.fork()),
@@ -75,6 +75,7 @@ void Cluster::enter(bool in_doubt, const wire::BootId& before, Instant now, port
   membership.start(record.cluster, std::move(known), now, out);
   membership.introduce_ourselves(
       out, book.epoch() == Epoch{1} && ring().policy().allows(ring::Feature::datagram_introductions));
+  baseline_exchange.poll(view(now), out);
   handoff.start(view(now), out);
   transfer.on_ring(view(now), out);
   repair.start(view(now), out);
@@ -114,6 +115,7 @@ void Cluster::run(Instant now, port::Outbox& out, const std::function<void()>& w
 
 void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
   clock.on_connected(node);
+  baseline_exchange.on_connected(node, view(now), out);
   voters.on_connected(node, out);
   reaches.on_connected(node, view(now), out);
   actor_check.on_connected(node, out);
@@ -126,6 +128,7 @@ void Cluster::on_connected(NodeId node, Instant now, port::Outbox& out) {
 
 void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
   flow.on_peer_lost(node);
+  baseline_exchange.on_peer_lost(node);
   handoff.on_peer_lost(node);
   transfer.on_peer_lost(node);
   repair.on_peer_lost(node);
@@ -156,6 +159,7 @@ void Cluster::on_change_timer(port::Ticket ticket, Instant now, port::Outbox& ou
 
 void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answer, Instant now, port::Outbox& out) {
   actor_witness.on_stored(ticket, answer, out);
+  baseline_exchange.on_stored(ticket, answer, view(now), out);
   recovering.on_stored(ticket, answer, tickets, out);
   if (answer && std::holds_alternative<storage::RecoverAnswer>(*answer)) reviewed_.reset();
   actor_check.on_stored(ticket, answer, ring(), now, out);
@@ -178,6 +182,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   secret_rollover.poll(view(now), epochs, votes, out);
   exclusions.poll(view(now), out);
   early_repair.poll(view(now), out);
+  baseline_exchange.poll(view(now), out);
   clock.tick(view(now), out);
   policy_age.poll(view(now), out);
   last_backup.poll(view(now), out);

@@ -31,6 +31,7 @@
 #include "port/secrets.hpp"
 #include "recovery/actor_check.hpp"
 #include "recovery/recovering.hpp"
+#include "repair/baseline_exchange.hpp"
 #include "repair/repair.hpp"
 #include "replica/replica.hpp"
 #include "sites/local/local_site.hpp"
@@ -70,7 +71,9 @@ struct Cluster {
             votes.incarnation() != 0,
             &flow,
             &exclusion_replica.gained(),
-            &local_site.progress()};
+            &local_site.progress(),
+            &baseline_exchange.baselines(),
+            baseline_exchange.has_all()};
   }
   /// Returns the view for a data request, and records the activity.
   port::View serving(Instant now) {
@@ -128,6 +131,7 @@ struct Cluster {
   topology::SecretRollover secret_rollover{boot.node, config.secret_grace};
   RingAdoption adoption;
 
+  repair::BaselineExchange baseline_exchange{boot, tickets};
   replica::Replica replica;
   handoff::Handoff handoff;
   transfer::Transfer transfer;

@@ -8,6 +8,7 @@
 #include "node/memory_of_cluster.hpp"
 #include "recovery/recovering.hpp"
 #include "storage/fork_records.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::node {
 
@@ -69,6 +70,8 @@ Result<std::optional<Records>> forked(const Records& records, std::string_view n
   for (const char* stays : {fence_record_name, admin::ExclusionReplica::record_name, recovery::Recovering::record_name,
                             storage::lost_ranges_record})
     if (const auto record = records.find(stays); record != records.end()) kept.insert(*record);
+  for (const auto& record : records)
+    if (record.first.starts_with(storage::baseline_prefix)) kept.insert(record);
   return kept;
 }
 

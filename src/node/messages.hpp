@@ -142,6 +142,10 @@ struct ClusterMessages : CommonMessages {
   void operator()(wire::BarrierPassed&& message) {
     cluster.exclusions.on_message(from, message, cluster.view(now), out);
   }
+  template <port::OneOf<wire::BaselinesHeld, wire::BaselinesRequest, wire::BaselinesReply> Message>
+  void operator()(Message&& message) {
+    cluster.baseline_exchange.on_message(from, message, cluster.view(now), out);
+  }
   void operator()(wire::Reclaim&&) { cluster.early_repair.hurry(now); }
   template <port::OneOf<wire::ExpiryCheck, wire::ExpiryMerge, wire::ExpiryReply> Message>
   void operator()(Message&& message) {

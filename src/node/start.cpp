@@ -167,7 +167,8 @@ void Start::take_place(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox
   if (!confirmed_) confirmed_ = now;
   const bool in_reach =
       health::count_quorums(cluster.ring(), {.down = cluster.roster.impairments(now).down}).lost.partitions == 0;
-  if (in_reach || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, now, out);
+  const bool can_serve = in_reach && !cluster.baseline_exchange.is_fetching();
+  if (can_serve || now - *confirmed_ >= majority_timeout) become_ready(rooms, cluster, now, out);
 }
 
 }  // namespace starling::node

@@ -65,6 +65,7 @@ constexpr auto notice_names = std::to_array<std::pair<NoticeKind, std::string_vi
     {NoticeKind::row_restored, "row_restored"},
     {NoticeKind::tombstone_reaped, "tombstone_reaped"},
     {NoticeKind::key_expired, "key_expired"},
+    {NoticeKind::baseline_created, "baseline_created"},
     {NoticeKind::link_failed, "link_failed"},
     {NoticeKind::link_restored, "link_restored"},
     {NoticeKind::link_suspended, "link_suspended"},

@@ -73,6 +73,7 @@ enum class NoticeKind : std::uint8_t {
   row_restored,  ///< on this replica
   tombstone_reaped,
   key_expired,  ///< this node has replaced expired values with a tombstone
+  baseline_created,
   // sites
   link_failed,
   link_restored,

@@ -97,6 +97,11 @@ class Outbox {
   void arm(Ticket ticket, Instant at) { add(ArmTimer{ticket, at}); }
   void store(Ticket ticket, storage::Command command);
   void answer(ClientToken token, ClientReply reply);
+  /// Reports a message whose content could not be decoded, unless this node only lacks a baseline so far.
+  void notice_undecodable(NodeId from, const Error& error) {
+    if (error.code != ErrorCode::not_ready)
+      notice(NoticeKind::message_malformed, Severity::warning, from, error.message);
+  }
   void notice(NoticeKind kind, Severity severity = Severity::count, NodeId about = {}, std::string detail = {}) {
     add(Notice{kind, severity, about, std::move(detail)});
   }

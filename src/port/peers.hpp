@@ -10,6 +10,10 @@
 #include "ring/ring.hpp"
 #include "wire/version.hpp"
 
+namespace starling::causal {
+class Baselines;
+}
+
 namespace starling::flow {
 class Control;
 }
@@ -63,6 +67,8 @@ struct View {
   flow::Control* flow{};  ///< null: nothing is limited
   const std::map<PartitionId, Epoch>* gained{};  ///< see admin::ExclusionReplica::gained()
   const SiteProgress* sites{};                   ///< null: nothing waits for another site
+  const causal::Baselines* baselines{};
+  bool has_all_baselines{};  ///< a majority of the members has no others
 
   /// What it does in large pieces keeps nobody waiting.
   bool quiet() const { return now >= served_at + 1s; }

@@ -61,7 +61,7 @@ std::optional<Exchange::Traffic> Exchange::on_reply(NodeId from, const wire::Rea
   auto asked = from == share_.first ? asked_.extract(reply.request) : decltype(asked_.extract(reply.request)){};
   if (asked.empty()) return std::nullopt;
   pace.spend(reply.object.size(), step.view.now);
-  if (const auto object = causal::decode_filled_object(reply.object); object && !reply.error) {
+  if (const auto object = causal::decode_filled_object(reply.object, step.view.baselines); object && !reply.error) {
     One one = std::move(asked.mapped());
     one.theirs = causal::fingerprint(*object);
     const auto ticket = step.store(storage::Merge{share_.second, one.key, reply.object});
@@ -93,7 +93,7 @@ std::optional<Exchange::Traffic> Exchange::on_storage(port::Ticket ticket, Resul
 std::uint64_t Exchange::push(One one, const causal::Object& merged, Pace& pace, Step& step) {
   step.out.notice(port::NoticeKind::key_exchanged);
   if (causal::fingerprint(merged) == one.theirs) return 0;
-  Bytes object = causal::encode(merged);
+  Bytes object = causal::encode_compact(merged);
   if (object.size() > wire::object_bytes_max) {  // handoff brings it in parts
     step.store(storage::KeepHint{share_.first, share_.second, std::move(one.key)});
     return 0;

@@ -30,9 +30,10 @@ std::optional<Comparison> Look::on_views(const wire::RepairViews& views, Step& s
   if (stage_ != Stage::asked || views.request != request_) return std::nullopt;
   stage_ = Stage::idle;
   if (views.error || views.epoch != step.view.ring.epoch()) return std::nullopt;
-  auto theirs = transfer::from_wire(views.views, shared_partitions(step.view.ring, step.self, peer_));
+  auto theirs =
+      transfer::from_wire(views.views, shared_partitions(step.view.ring, step.self, peer_), step.view.baselines);
   if (!theirs) {
-    step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, peer_, theirs.error().message);
+    step.out.notice_undecodable(peer_, theirs.error());
     return std::nullopt;
   }
   Comparison comparison = compare(*std::move(theirs), std::min<std::size_t>(views.compared, ours_.size()));

@@ -48,9 +48,9 @@ void Repair::heed(NodeId peer, Comparison::Difference difference, Step& step) {
 /// Of the look of another replica. What we lack of it we find out at the second look, which is our own.
 void Repair::take_views(NodeId from, const wire::RepairViews& views, Step& step) {
   if (views.epoch != step.view.ring.epoch()) return looks_.again(from, step);
-  auto theirs = transfer::from_wire(views.views, shared_partitions(step.view.ring, self_, from));
+  auto theirs = transfer::from_wire(views.views, shared_partitions(step.view.ring, self_, from), step.view.baselines);
   if (!theirs) {
-    step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, theirs.error().message);
+    step.out.notice_undecodable(from, theirs.error());
     return;
   }
   for (auto& view : *theirs) {

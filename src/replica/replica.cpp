@@ -46,7 +46,8 @@ Result<ring::Key> key_of(Name&& bytes, PartitionId partition, const ring::Ring& 
 
 }  // namespace
 
-Replica::Replica(Config config, NodeId self, Random random) : config_(config), self_(self), waiting_(random.next()) {}
+Replica::Replica(Config config, NodeId self, Random random, const causal::Baselines* baselines)
+    : config_(config), baselines_(baselines), self_(self), waiting_(random.next()) {}
 
 Result<void> Replica::admit(Epoch version, PartitionId partition, std::size_t bytes, const ring::Ring& ring,
                             port::Outbox& out) const {
@@ -159,7 +160,7 @@ SenderRing Replica::on_message(NodeId from, wire::ScanRequest request, const rin
     scan.after = std::move(*after);
   }
   if (!request.items.empty()) {
-    auto items = storage::decode_item_scan(request.items, request.pass);
+    auto items = storage::decode_item_scan(request.items, request.pass, baselines_);
     if (!items) return refuse(from, request, std::move(items.error()), ring, out);
     const Token collection = ring::token_of(items->range.collection);
     if (ring.partition_of(collection) != request.partition || !scan.ranges.empty())

@@ -35,7 +35,7 @@ enum class SenderRing : std::uint8_t { known, newer };
 /// Stands in, too: keeps what replicas of other partitions cannot take now, and no row of it.
 class Replica {
  public:
-  Replica(Config config, NodeId self, Random random);
+  Replica(Config config, NodeId self, Random random, const causal::Baselines* baselines = nullptr);
 
   SenderRing on_message(NodeId from, wire::ReadRequest&& request, const ring::Ring& ring, Instant now,
                         port::Outbox& out);
@@ -74,6 +74,7 @@ class Replica {
   port::Ticket wait_for_storage(const Waiting& waiting);
 
   Config config_;
+  const causal::Baselines* baselines_;
   NodeId self_;
   SlotTable<Waiting> waiting_;
   port::RangeSubscriptions watchers_;

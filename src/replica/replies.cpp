@@ -16,9 +16,10 @@ namespace {
 
 /// Of a key that is too large for one message, what the first of its siblings are.
 Bytes encode_what_fits(causal::Object object) {
-  Bytes bytes = causal::encode(object);
+  Bytes bytes = causal::encode_compact(object);
   if (bytes.size() <= wire::object_bytes_max) return bytes;
-  return causal::encode(causal::first_part(std::move(object), wire::object_bytes_max - causal::context_bytes_max));
+  return causal::encode_compact(
+      causal::first_part(std::move(object), wire::object_bytes_max - causal::context_bytes_max));
 }
 
 }  // namespace
@@ -63,13 +64,13 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   if (!answer) return {.request = request, .error = std::move(answer.error())};
   auto& page = expect<storage::ScanAnswer>(*answer);
   wire::ScanReply reply{.request = request, .complete_to = std::move(page.complete_to.bytes)};
-  reply.absent = causal::encode(page.absent);
+  reply.absent = causal::encode_compact(page.absent);
   reply.verified = page.verified;
   reply.lacks_deletes = page.lacks_deletes;
   reply.holds_unsettled = page.holds_unsettled;
   reply.summary = std::move(page.summary);
   reply.confirmed = std::move(page.confirmed);
-  if (!page.seen.actors().empty()) reply.seen = causal::encode(page.seen);
+  if (!page.seen.actors().empty()) reply.seen = causal::encode_compact(page.seen);
   reply.rows.reserve(page.rows.size());
   std::size_t bytes = 0;
   for (auto& row : page.rows) {

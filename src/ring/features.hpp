@@ -158,6 +158,8 @@ struct Feature {
   static constexpr ClusterFeature awaited_leavers{since("0.7.0")};
   /// The policy has Consumer::closed and Sites::failovers.
   static constexpr ClusterFeature site_records{since("0.7.0")};
+  /// Contexts, rows and messages may name a baseline (causal/baseline.hpp).
+  static constexpr ClusterFeature baselines{since("0.7.0")};
   /// Members speak version 2 of the site messages.
   static constexpr PeerFeature site_messages_2{since("0.7.0")};
 };

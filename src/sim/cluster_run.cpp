@@ -61,7 +61,10 @@ void ClusterRun::found() {
     if (config_.sites) world_.host(host).pin_newest_release();
     if ((config_.seed + host) % 3 == 0) world_.host(host).disk().shrink_change_cache();
   }
-  world_.on_rolled_back = [this] { ledger_.forget_rings(); };
+  world_.on_rolled_back = [this] {
+    ledger_.forget_rings();
+    conditions_.on_rolled_back();
+  };
   conditions_.watch();
   clients_.on_attempt_over = [this](OpId id) {
     poll();

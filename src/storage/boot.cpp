@@ -9,6 +9,7 @@
 #include "base/byte_stream.hpp"
 #include "base/planted.hpp"
 #include "causal/fork_mark.hpp"
+#include "storage/baseline_records.hpp"
 #include "storage/fork_records.hpp"
 #include "storage/identity.hpp"
 #include "storage/kept_state.hpp"
@@ -193,12 +194,14 @@ class Booting {
   Result<> read_states() {
     auto states = engine_.load_states();
     if (!states) return std::unexpected(std::move(states.error()));
+    const auto baselines = load_baselines(engine_);
+    if (!baselines) return std::unexpected(baselines.error());
     if (!states->complete) {
       boot_.damage.push_back("the newest states of some partitions were damaged");
       doubt_all_ = true;
     }
     for (auto& [partition, sealed] : states->rows) {
-      auto kept = decode_kept(partition, sealed);
+      auto kept = decode_kept(partition, sealed, &*baselines);
       if (kept && !(doubt_all_ && kept->state.actor()) && !(marks_fork_ && !kept->going)) continue;
       if (!kept)
         boot_.damage.push_back(

@@ -174,7 +174,7 @@ Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::
   const std::size_t bytes_before = bytes_;
   auto complete_to = rows.read_rows(engine_, [&](const ring::Key& key, BytesView row) -> Result<RowPage::Verdict> {
     ++rows_walked_;
-    const auto object = decode_row(key.token, key.bytes, row);
+    const auto object = decode_row(key.token, key.bytes, row, &baselines_);
     if (!object) return std::unexpected(object.error());
     for (const causal::Sibling& sibling : object->siblings) held.add(sibling.dot);
     return take_row(key, row, partition.since, bytes_max, page);
@@ -189,9 +189,15 @@ Result<RowPage::Verdict> ChangeSearch::take_row(const ring::Key& key, BytesView 
   const auto is_new = causal::holds_unseen(*object, known);
   if (!is_new) return std::unexpected(is_new.error());
   if (!*is_new) return RowPage::Verdict::passed_over;
-  bytes_ += key.bytes.size() + object->size();
+  Bytes plain(*object);
+  if (causal::names_baseline(plain)) {  // which another site lacks
+    const auto decoded = decode_row(key.token, key.bytes, row, &baselines_);
+    if (!decoded) return std::unexpected(decoded.error());
+    plain = causal::encode(*decoded);
+  }
+  bytes_ += key.bytes.size() + plain.size();
   if (bytes_ > bytes_max && !page.rows.empty()) return RowPage::Verdict::no_room;
-  page.rows.push_back({key, Bytes(*object)});
+  page.rows.push_back({key, std::move(plain)});
   return RowPage::Verdict::taken;
 }
 
@@ -225,12 +231,14 @@ Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const
     return !row.single || !partition.since.contains(*row.only_dot());
   };
   summaries_walked_ += summaries_per_walk;
-  auto complete_to = rows.read(engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t) {
-    ++rows_walked_;
-    if (!selects(command, key) || !causal::holds_unseen(object, partition.since)) return RowPage::Verdict::passed_over;
-    found.keys.push_back(key);
-    return RowPage::Verdict::taken;
-  });
+  auto complete_to =
+      rows.read(engine_, &baselines_, [&](const ring::Key& key, const causal::Object& object, std::size_t) {
+        ++rows_walked_;
+        if (!selects(command, key) || !causal::holds_unseen(object, partition.since))
+          return RowPage::Verdict::passed_over;
+        found.keys.push_back(key);
+        return RowPage::Verdict::taken;
+      });
   return page_up_to(std::move(complete_to), std::move(found));
 }
 
@@ -242,7 +250,7 @@ Result<Result<ListHeldAnswer>> ChangeSearch::list_held(const RemainingKeys& keys
     if (row.single) answer.held.add(*row.only_dot());
     return !row.single;
   };
-  auto complete_to = rows.read(engine_, [&](const ring::Key&, const causal::Object& object, std::size_t) {
+  auto complete_to = rows.read(engine_, &baselines_, [&](const ring::Key&, const causal::Object& object, std::size_t) {
     for (const causal::Sibling& sibling : object.siblings) answer.held.add(sibling.dot);
     return RowPage::Verdict::passed_over;
   });

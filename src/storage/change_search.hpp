@@ -21,8 +21,8 @@ class ChangeSearch {
     const causal::Seen& since;  ///< resolved
   };
 
-  ChangeSearch(Engine& engine, const ChangeTracker& tracker, std::uint64_t now_ms)
-      : engine_(engine), tracker_(tracker), now_ms_(now_ms) {}
+  ChangeSearch(Engine& engine, const causal::Baselines& baselines, const ChangeTracker& tracker, std::uint64_t now_ms)
+      : engine_(engine), baselines_(baselines), tracker_(tracker), now_ms_(now_ms) {}
 
   /// Returns the next page of a link's pass. It may exceed the command's bytes by its first row.
   Result<Result<ChangedRows>> read(const ReadChanges& command, const Partition& partition, bool resync);
@@ -46,6 +46,7 @@ class ChangeSearch {
                                     std::size_t bytes_max, ChangedRows& page);
 
   Engine& engine_;
+  const causal::Baselines& baselines_;
   const ChangeTracker& tracker_;
   std::uint64_t now_ms_;
   std::size_t bytes_{};

@@ -326,7 +326,7 @@ struct Command
                    MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey, BuildTree, DropTree, SumLeaves,
                    ScanUnseen, ListDigests, MergePage, Reap, Recover, RefuseReads, ListPartitions, Measure,
                    DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets, GetDigests, RemoveExpired,
-                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent, StripRows> {
+                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent, StripRows, Rebase> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -342,7 +342,7 @@ struct Answer
                    ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer, RecoverAnswer, ListPartitionsAnswer, MeasureAnswer,
                    DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer, DigestsAnswer,
                    RemoveExpiredAnswer, ReadChangesAnswer, ListHeldAnswer, FindChangedAnswer, MergeLinkedAnswer,
-                   DeleteAbsentAnswer, StripRowsAnswer> {
+                   DeleteAbsentAnswer, StripRowsAnswer, RebaseAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

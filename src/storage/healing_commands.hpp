@@ -62,6 +62,16 @@ struct StripRowsAnswer {
   bool done{};
 };
 
+/// Lets the `seen` of each partition refer to the baseline of that name, if it is stored. Counts as a read.
+struct Rebase {
+  std::vector<std::pair<PartitionId, std::uint64_t>> partitions;
+  std::size_t differences_min{};  ///< a partition with fewer is left alone
+};
+struct RebaseAnswer {
+  /// The bases of those that still have so many differences.
+  std::vector<std::pair<PartitionId, causal::VersionVector>> clocks;
+};
+
 /// Throws a tree away. The next one is built by reading every row, which finds damage. Counts as a read.
 struct DropTree {
   PartitionId partition;

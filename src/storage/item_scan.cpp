@@ -14,13 +14,13 @@ namespace starling::storage {
 
 namespace {
 
-std::optional<WatchPass> decode_watch_pass(BytesView bytes) {
+std::optional<WatchPass> decode_watch_pass(BytesView bytes, const causal::Baselines* baselines) {
   if (bytes.empty()) return WatchPass{};
   ByteReader in(bytes);
   const bool continued = in.byte() != 0;
-  auto until = causal::decode_seen(in.sized_bytes());
-  auto known = causal::decode_seen(in.sized_bytes());
-  auto unsettled = causal::decode_seen(in.sized_bytes());
+  auto until = causal::decode_seen(in.sized_bytes(), baselines);
+  auto known = causal::decode_seen(in.sized_bytes(), baselines);
+  auto unsettled = causal::decode_seen(in.sized_bytes(), baselines);
   if (!until || !known || !unsettled || !in.finished()) return std::nullopt;
   return WatchPass{continued, *std::move(until), *std::move(known), *std::move(unsettled)};
 }
@@ -56,9 +56,9 @@ Bytes encode(const WatchPass& pass) {
   if (pass == WatchPass{}) return {};
   ByteWriter out(64);
   out.byte(pass.continued ? 1 : 0);
-  out.sized_bytes(causal::encode(pass.until));
-  out.sized_bytes(causal::encode(pass.known));
-  out.sized_bytes(causal::encode(pass.unsettled));
+  out.sized_bytes(causal::encode_compact(pass.until));
+  out.sized_bytes(causal::encode_compact(pass.known));
+  out.sized_bytes(causal::encode_compact(pass.unsettled));
   return std::move(out).take();
 }
 
@@ -71,24 +71,24 @@ Bytes encode(const ItemScan& scan) {
   out.byte(range.reverse ? 1 : 0);
   out.varint(scan.names.size());
   for (const Bytes& name : scan.names) out.sized_bytes(name);
-  out.sized_bytes(scan.changed_since ? causal::encode(*scan.changed_since) : Bytes());
+  out.sized_bytes(scan.changed_since ? causal::encode_compact(*scan.changed_since) : Bytes());
   return std::move(out).take();
 }
 
-Result<ItemScan> decode_item_scan(BytesView bytes, BytesView pass) {
+Result<ItemScan> decode_item_scan(BytesView bytes, BytesView pass, const causal::Baselines* baselines) {
   ByteReader in(bytes);
   ItemScan scan{{Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), Bytes(in.sized_bytes()), in.byte() != 0}};
   scan.names.resize(in.count(2));
   for (Bytes& name : scan.names) name = in.sized_bytes();
   if (const BytesView dots = in.sized_bytes(); !dots.empty()) {
-    auto seen = causal::decode_seen(dots);
+    auto seen = causal::decode_seen(dots, baselines);
     if (!seen) return std::unexpected(std::move(seen.error()));
     scan.changed_since = *std::move(seen);
   }
   const auto collection = ring::split_item(scan.range.collection);
   in.require(collection && collection->sort_key.empty() && !(scan.range.reverse && scan.reports_seen()));
   in.require(std::ranges::adjacent_find(scan.names, std::greater_equal()) == scan.names.end());
-  auto decoded = decode_watch_pass(pass);
+  auto decoded = decode_watch_pass(pass, baselines);
   if (!in.finished() || !decoded) return fail(ErrorCode::malformed, "a scan names no valid range of items");
   scan.pass = *std::move(decoded);
   return scan;

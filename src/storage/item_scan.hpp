@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/error.hpp"
+#include "causal/codec.hpp"
 #include "causal/seen.hpp"
 #include "format/key.hpp"
 
@@ -45,6 +46,6 @@ void unpack(ScanAnswer& page, const ring::ItemRange& range);
 Bytes encode(const ItemScan& scan);
 Bytes encode(const WatchPass& pass);
 /// Fails with `malformed`.
-Result<ItemScan> decode_item_scan(BytesView bytes, BytesView pass = {});
+Result<ItemScan> decode_item_scan(BytesView bytes, BytesView pass = {}, const causal::Baselines* baselines = nullptr);
 
 }  // namespace starling::storage

@@ -10,7 +10,7 @@
 namespace starling::storage {
 
 Bytes encode_kept(PartitionId partition, const causal::PartitionState& state) {
-  Bytes bytes = causal::encode(state);
+  Bytes bytes = causal::encode_compact(state);
   seal(bytes, partition.value);
   return bytes;
 }
@@ -22,10 +22,10 @@ Bytes encode_going(PartitionId partition) {
   return bytes;
 }
 
-Result<KeptState> decode_kept(PartitionId partition, BytesView sealed) {
+Result<KeptState> decode_kept(PartitionId partition, BytesView sealed, const causal::Baselines* baselines) {
   const auto bytes = unseal(sealed, partition.value);
   if (bytes && bytes->empty()) return KeptState{.state = {}, .going = true};
-  auto state = bytes ? causal::decode_partition_state(*bytes) : fail(ErrorCode::malformed, "");
+  auto state = bytes ? causal::decode_partition_state(*bytes, baselines) : fail(ErrorCode::malformed, "");
   if (!state) return fail(ErrorCode::malformed, fmt::format("the state of partition {} is damaged", partition.value));
   return KeptState{.state = *std::move(state)};
 }

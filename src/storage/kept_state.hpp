@@ -3,7 +3,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
-#include "causal/partition_state.hpp"
+#include "causal/codec.hpp"
 
 namespace starling::storage {
 
@@ -18,6 +18,6 @@ Bytes encode_kept(PartitionId partition, const causal::PartitionState& state);
 /// The mark.
 Bytes encode_going(PartitionId partition);
 /// `malformed` for damage.
-Result<KeptState> decode_kept(PartitionId partition, BytesView sealed);
+Result<KeptState> decode_kept(PartitionId partition, BytesView sealed, const causal::Baselines* baselines = nullptr);
 
 }  // namespace starling::storage

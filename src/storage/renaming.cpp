@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/baseline_records.hpp"
 #include "storage/identity.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/records.hpp"
@@ -74,9 +75,11 @@ Result<> rename_targets(Engine& engine, const Renaming& renaming) {
 Result<> discard_actors(Engine& engine) {
   const auto states = engine.load_states();
   if (!states) return std::unexpected(states.error());
+  const auto baselines = load_baselines(engine);
+  if (!baselines) return std::unexpected(baselines.error());
   std::vector<Engine::StateRow> changed;
   for (const auto& [partition, sealed] : states->rows) {
-    auto kept = decode_kept(partition, sealed);
+    auto kept = decode_kept(partition, sealed, &*baselines);
     if (!kept || !kept->state.actor()) continue;
     kept->state.doubt_actor();
     changed.emplace_back(partition, encode_kept(partition, kept->state));

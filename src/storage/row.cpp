@@ -39,7 +39,7 @@ Bytes encode_row(Token token, const causal::Object& stripped) {
 }
 
 void encode_row_into(Bytes& row, Token token, const causal::Object& stripped) {
-  causal::encode_into(row, stripped);
+  causal::encode_compact_into(row, stripped);
   seal(row, token.value);
 }
 
@@ -48,8 +48,8 @@ Result<BytesView> open_row(Token token, BytesView key, BytesView row) {
   return std::unexpected(damaged(key));
 }
 
-Result<causal::Object> decode_row(Token token, BytesView key, BytesView row) {
-  auto object = causal::decode_stored_object(unseal(row, token.value).value_or(BytesView()));
+Result<causal::Object> decode_row(Token token, BytesView key, BytesView row, const causal::Baselines* baselines) {
+  auto object = causal::decode_stored_object(unseal(row, token.value).value_or(BytesView()), baselines);
   if (!object) object.error() = damaged(key);
   return object;
 }

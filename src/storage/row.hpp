@@ -2,12 +2,12 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
-#include "causal/object.hpp"
+#include "causal/codec.hpp"
 #include "format/key.hpp"
 
 namespace starling::storage {
 
-/// How an object stands on the disk: its canonical encoding, sealed with its key's token.
+/// How an object stands on the disk: its compact encoding, sealed with its key's token.
 Bytes encode_row(Token token, const causal::Object& stripped);
 /// Replaces the contents of `row`, and reuses its memory.
 void encode_row_into(Bytes& row, Token token, const causal::Object& stripped);
@@ -17,6 +17,7 @@ void encode_row_into(Bytes& row, Token token, const causal::Object& stripped);
 Result<BytesView> open_row(Token token, BytesView key, BytesView row);
 
 /// As causal::decode_stored_object() has it; `unavailable` likewise.
-Result<causal::Object> decode_row(Token token, BytesView key, BytesView row);
+Result<causal::Object> decode_row(Token token, BytesView key, BytesView row,
+                                  const causal::Baselines* baselines = nullptr);
 
 }  // namespace starling::storage

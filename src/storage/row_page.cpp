@@ -18,12 +18,13 @@ constexpr std::size_t short_page_bytes_min = 512 * 1024;
 
 }  // namespace
 
-Result<Result<ring::Key>> RowPage::read(Engine& engine, const Visitor& visit) const {
+Result<Result<ring::Key>> RowPage::read(Engine& engine, const causal::Baselines* baselines,
+                                        const Visitor& visit) const {
   return read_rows(engine, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
     std::optional<Bytes> outline;
     if (names_only && open_row(key.token, key.bytes, row)) outline = outline_of(key.token, key.bytes, row);
     if (outline) row = *outline;
-    auto object = decode_row(key.token, key.bytes, row);
+    auto object = decode_row(key.token, key.bytes, row, baselines);
     if (!object) return std::unexpected(std::move(object.error()));
     return visit(key, *object, row.size());
   });

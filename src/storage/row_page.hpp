@@ -6,7 +6,7 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
-#include "causal/object.hpp"
+#include "causal/codec.hpp"
 #include "format/key.hpp"
 #include "storage/engine.hpp"
 
@@ -40,7 +40,7 @@ struct RowPage {
   using RowVisitor = std::function<Result<Verdict>(const ring::Key& key, BytesView row)>;
   /// Up to which key all rows were looked at; empty bytes: to the end. The outer failure is the
   /// engine's, the inner one that of a damaged row.
-  Result<Result<ring::Key>> read(Engine& engine, const Visitor& visit) const;
+  Result<Result<ring::Key>> read(Engine& engine, const causal::Baselines* baselines, const Visitor& visit) const;
   Result<Result<ring::Key>> read_rows(Engine& engine, const RowVisitor& visit) const;
 };
 

@@ -24,7 +24,8 @@ std::string snapshot_record(PartitionId partition) {
 
 /// Returns the size of an encoded state beyond what it would take with a hundred gaps.
 std::size_t excess_bytes(const Bytes& encoded, const causal::Seen& seen) {
-  return encoded.size() - std::min(encoded.size(), 256 + 16 * seen.actors().size());
+  const std::size_t listed = seen.base().baseline() ? seen.base().differences().size() : seen.actors().size();
+  return encoded.size() - std::min(encoded.size(), 256 + 16 * listed);
 }
 
 bool has_no_gaps(const causal::Seen& seen) {
@@ -60,6 +61,7 @@ causal::PartitionState SeenSnapshots::resolve(PartitionId partition, causal::Par
   causal::Seen seen = found->second.seen;
   for (const auto& [actor, dots] : saved.seen().actors())
     if (actor != found->second.reference.actor) seen.join(actor, dots);
+  seen.rebase(saved.seen().base().baseline());
   return with_seen(saved, std::move(seen));
 }
 
@@ -72,6 +74,7 @@ Bytes SeenSnapshots::encode_since(const Snapshot& snapshot, PartitionId partitio
     const causal::DotSet* old = snapshot.seen.find(actor);
     added.join(actor, {dots.base(), old != nullptr ? dots.above() - old->above() : dots.above()});
   }
+  added.rebase(state.seen().base().baseline());
   return encode_kept(partition, with_seen(state, std::move(added)));
 }
 

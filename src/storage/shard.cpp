@@ -11,6 +11,7 @@
 #include "causal/retry_record.hpp"
 #include "ring/ring.hpp"
 #include "storage/access.hpp"
+#include "storage/baseline_records.hpp"
 #include "storage/boot_record.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/records.hpp"
@@ -156,7 +157,7 @@ void Shard::expect(std::span<const Command> commands) {
     if (access.kind == digest && digests_.find(access.key.token) == 0) expected_.push_back(access.key.token);
     if (access.kind == digest || access.partition.value >= slots_.size()) return;
     const Slot& slot = slots_[access.partition.value];
-    const auto seen = slot.state.seen().base().entries();
+    const auto seen = slot.state.seen().base().differences();
     starling::prefetch(seen.data(), seen.size_bytes());
     expect_bytes(access.key.bytes);
     if (access.kind == write) expect_write(access);
@@ -244,11 +245,14 @@ void Shard::poison(const Error& failure) { poison_ = Error{ErrorCode::storage_fa
 Result<> Shard::load_states() {
   auto states = engine_->load_states();  // Where they are not complete, boot() has drawn the conclusions.
   if (!states) return std::unexpected(std::move(states.error()));
+  auto baselines = load_baselines(*engine_);
+  if (!baselines) return std::unexpected(std::move(baselines.error()));
+  baselines_ = *std::move(baselines);
   if (auto loaded = snapshots_.load(*engine_); !loaded) return loaded;
   slots_.clear();
   touched_.clear();
   for (const auto& [partition, sealed] : states->rows) {
-    auto kept = decode_kept(partition, sealed);
+    auto kept = decode_kept(partition, sealed, &baselines_);
     if (!kept) return fail(ErrorCode::storage_failed, std::move(kept.error().message));
     slot(partition).state = snapshots_.resolve(partition, std::move(kept->state));
     slot(partition).going = kept->going;
@@ -298,13 +302,13 @@ Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key
   if (is_going(partition)) return Stored{};
   bool is_outline = false;
   const auto test = [&](BytesView outline) {
-    const auto object = decode_row(key.token, key.bytes, outline);
+    const auto object = decode_row(key.token, key.bytes, outline, &baselines_);
     return is_outline = object && suffices(*object);
   };
   const auto row = suffices ? engine_->view_or_outline(key, row_, std::cref(test)) : engine_->view(key, row_);
   if (!row) return std::unexpected(row.error());
   if (!*row) return Stored{};
-  auto object = decode_row(key.token, key.bytes, **row);
+  auto object = decode_row(key.token, key.bytes, **row, &baselines_);
   if (!object) {
     slot(partition).damaged = true;
     return Result<Stored>(std::unexpected(std::move(object.error())));

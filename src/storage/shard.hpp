@@ -10,6 +10,7 @@
 
 #include "base/error.hpp"
 #include "base/random.hpp"
+#include "causal/baselines.hpp"
 #include "causal/partition_state.hpp"
 #include "storage/access.hpp"
 #include "storage/changes/change_tracker.hpp"
@@ -183,6 +184,7 @@ class Shard {
   Outcome<Answer> execute(const BuildTree& build);
   Outcome<Answer> execute(const DropTree& drop);
   Outcome<Answer> execute(const StripRows& strip);
+  Outcome<Answer> execute(const Rebase& rebase);
   Outcome<Answer> execute(const SumLeaves& sum);
   Outcome<Answer> execute(const ScanUnseen& scan);
   Outcome<Answer> execute(const ListDigests& list);
@@ -301,6 +303,7 @@ class Shard {
   Random random_;
   std::vector<Slot> slots_;  ///< by partition
   std::vector<PartitionId> touched_;
+  causal::Baselines baselines_;
   SeenSnapshots snapshots_;
   /// Of the pages of the batch under way, in the order of their keys, which live in its commands.
   std::map<PartitionId, std::vector<Engine::NewRow>> new_rows_;

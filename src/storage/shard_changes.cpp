@@ -31,7 +31,7 @@ bool Shard::retire_actor_behind(PartitionId partition, const causal::Seen& seen_
 
 Shard::Outcome<Answer> Shard::execute(const ReadChanges& read) {
   const std::uint64_t now_ms = replaced_.now_ms();
-  ChangeSearch search(*engine_, changes_, now_ms);
+  ChangeSearch search(*engine_, baselines_, changes_, now_ms);
   ReadChangesAnswer answer;
   for (const auto& [keys, abbreviated, resync] : read.partitions) {
     if (auto may = may_be_read(keys.partition); !may) {
@@ -60,7 +60,7 @@ Shard::Outcome<Answer> Shard::execute(const ReadChanges& read) {
 
 Shard::Outcome<Answer> Shard::execute(const ListHeld& list) {
   if (auto may = may_be_read(list.keys.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  auto listed = ChangeSearch(*engine_, changes_, replaced_.now_ms()).list_held(list.keys);
+  auto listed = ChangeSearch(*engine_, baselines_, changes_, replaced_.now_ms()).list_held(list.keys);
   if (!listed) return std::unexpected(std::move(listed.error()));
   slot(list.keys.partition).damaged |= !*listed;
   if (!*listed) return Result<Answer>(std::unexpected(std::move(listed->error())));
@@ -69,7 +69,7 @@ Shard::Outcome<Answer> Shard::execute(const ListHeld& list) {
 
 Shard::Outcome<Answer> Shard::execute(const FindChanged& find) {
   const std::uint64_t now_ms = replaced_.now_ms();
-  ChangeSearch search(*engine_, changes_, now_ms);
+  ChangeSearch search(*engine_, baselines_, changes_, now_ms);
   FindChangedAnswer answer;
   for (const auto& [keys, abbreviated, known, names_max, unsettled] : find.partitions) {
     if (search.has_walked_enough()) break;

@@ -35,7 +35,7 @@ Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen&
     std::map<causal::Dot, Bytes> writes;
     RowPage page{.rows_max = limit, .names_only = true, .items = &walk.range};
     page.needs = [&](Token, const RowSummary& row) { return !row.single || !walk.floor.contains(*row.only_dot()); };
-    auto reached = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t) {
+    auto reached = page.read(*engine_, &baselines_, [&](const ring::Key& key, causal::Object& object, std::size_t) {
       bool is_wanted = key.token.value % late_write_shares == share && causal::holds_unseen(object, wanted.since);
       for (const causal::Sibling& sibling : object.siblings) {
         if (!walk.floor.contains(sibling.dot)) writes.emplace(sibling.dot, key.key());

@@ -62,8 +62,8 @@ class DueLeaves {
 
 class ExpirySearch {
  public:
-  ExpirySearch(Engine& engine, const FindExpired& find, FindExpiredAnswer& answer)
-      : engine_(engine), keys_max_(find.keys_max), position_(find.after), answer_(answer) {}
+  ExpirySearch(Engine& engine, const causal::Baselines& baselines, const FindExpired& find, FindExpiredAnswer& answer)
+      : engine_(engine), baselines_(baselines), keys_max_(find.keys_max), position_(find.after), answer_(answer) {}
 
   /// Searches one partition. Sets the answer's `resume_after` if a limit ends the search.
   Result<> search(PartitionIndex& index, const causal::Seen& seen, std::uint64_t due) {
@@ -120,7 +120,7 @@ class ExpirySearch {
       std::optional<Bytes> outline;  // or the register's value would be decompressed
       if (ring::is_register(key.kind) && open_row(key.token, key.bytes, row))
         outline = outline_of(key.token, key.bytes, row);
-      auto object = decode_row(key.token, key.bytes, outline ? BytesView(*outline) : row);
+      auto object = decode_row(key.token, key.bytes, outline ? BytesView(*outline) : row, &baselines_);
       if (!object) return std::unexpected(std::move(object.error()));
       const std::uint64_t deadline = causal::next_expiry(*object);
       leaves.note(key.token, deadline);
@@ -133,6 +133,7 @@ class ExpirySearch {
   }
 
   Engine& engine_;
+  const causal::Baselines& baselines_;
   std::size_t keys_max_;
   ring::Key position_;
   FindExpiredAnswer& answer_;
@@ -147,7 +148,7 @@ class ExpirySearch {
 
 Shard::Outcome<Answer> Shard::execute(const FindExpired& find) {
   FindExpiredAnswer answer{.rows = {}, .tombstones = count_tombstones()};
-  ExpirySearch search(*engine_, find, answer);
+  ExpirySearch search(*engine_, baselines_, find, answer);
   for (const auto& [partition, due] : find.partitions) {
     Slot& slot = this->slot(partition);
     answer.trees_missing |= !slot.index;

@@ -13,11 +13,13 @@ namespace {
 
 /// Selects the commands that may use the reserve. A failed attempt must leave them intact for the retry.
 struct MayUseReserve {
+  const causal::Baselines& baselines;
+
   bool operator()(const Put& put) const {
     return put.may_use_reserve || put.sibling.tombstone || ring::precedes_delete(put.key);
   }
   bool operator()(const Merge& merge) const {
-    const auto object = causal::decode_filled_object(merge.object);
+    const auto object = causal::decode_filled_object(merge.object, &baselines);
     return object && (merge.may_use_reserve || !object->live() || ring::precedes_delete(merge.key));
   }
   bool operator()(const MergeLinked&) const { return true; }  // only its deletes
@@ -33,8 +35,6 @@ struct MayUseReserve {
   bool operator()(const DropPartition&) const { return true; }
   bool operator()(const auto&) const { return false; }
 };
-
-bool may_use_reserve(const Command& command) { return std::visit(MayUseReserve{}, command); }
 
 bool may_add_row(const Command& command) {
   return std::holds_alternative<Put>(command) || std::holds_alternative<Merge>(command) ||
@@ -71,7 +71,8 @@ void Shard::retry_on_reserve(std::span<Command> commands, std::span<Result<Answe
   // Even a delete takes space at first. The rest of a low reserve is for the work that gives space back.
   const bool is_low = engine_->is_reserve_low();
   for (std::size_t i = 0; i < commands.size(); ++i) {
-    if (answers[i] || !may_use_reserve(commands[i]) || (is_low && may_add_row(commands[i]))) continue;
+    const bool may_use_reserve = std::visit(MayUseReserve{baselines_}, commands[i]);
+    if (answers[i] || !may_use_reserve || (is_low && may_add_row(commands[i]))) continue;
     chosen.push_back(std::move(commands[i]));
     places.push_back(i);
   }

@@ -24,7 +24,7 @@ std::uint64_t fingerprint_of(const causal::Object& stored, BytesView payload) {
 /// has it as a row, so anti-entropy delivers it instead.
 std::optional<causal::Object> Shard::decode_payload(const ring::Key& key, BytesView payload) {
   if (payload.empty()) return std::nullopt;
-  if (auto object = decode_row(key.token, key.bytes, payload)) return *std::move(object);
+  if (auto object = decode_row(key.token, key.bytes, payload, &baselines_)) return *std::move(object);
   damaged_payloads_.insert(hash64(payload) ^ key.token.value);
   return std::nullopt;
 }
@@ -91,7 +91,7 @@ Shard::Outcome<Answer> Shard::execute(const KeepHint& hint) {
 }
 
 Shard::Outcome<Answer> Shard::execute(const KeepPayload& keep) {
-  auto payload = causal::decode_filled_object(keep.object);
+  auto payload = causal::decode_filled_object(keep.object, &baselines_);
   if (!payload) return Result<Answer>(std::unexpected(std::move(payload.error())));
   if (!causal::can_follow(*payload, {}, {}))
     return Result<Answer>(fail(ErrorCode::malformed, "a payload without its values"));
@@ -145,7 +145,7 @@ Shard::Outcome<HintedObject> Shard::hinted(const Engine::Hint& hint, BytesView p
   const std::uint64_t fingerprint = fingerprint_of((*stored)->object, payload);
   auto object = causal::fill(std::move((*stored)->object), slot(hint.partition).state.seen());
   if (auto kept = decode_payload(hint.key, payload)) object = causal::join(std::move(object), *std::move(kept));
-  return HintedObject{hint.partition, hint.key, causal::encode(object), fingerprint, !payload.empty()};
+  return HintedObject{hint.partition, hint.key, causal::encode_compact(object), fingerprint, !payload.empty()};
 }
 
 Shard::Outcome<Answer> Shard::execute(const SettleHints& settle) {
@@ -189,7 +189,7 @@ Shard::Outcome<Answer> Shard::move_hint(NodeId from, const MoveHints::Move& move
   if (!*exists) return Done{};
   const auto payload = decode_payload(move.key, bytes);
   if (payload && move.to_ourselves) {
-    Merge merge{move.partition, move.key, causal::encode(*payload)};
+    Merge merge{move.partition, move.key, causal::encode_compact(*payload)};
     if (auto merged = execute(merge); !merged || !*merged) return merged;
   }
   for (const NodeId target : move.to) {

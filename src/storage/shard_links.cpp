@@ -22,10 +22,11 @@ namespace {
 constexpr std::size_t absent_rows_max = 512;
 constexpr std::size_t absent_bytes_max = 1024 * 1024;
 
-Result<causal::Object> decode_linked_row(const UnseenRow& row, const causal::VersionVector& base) {
+Result<causal::Object> decode_linked_row(const UnseenRow& row, const causal::VersionVector& base,
+                                         const causal::Baselines& baselines) {
   if (!ring::holds_plain_values(row.key.kind))
     return fail(ErrorCode::malformed, "a link has brought a row that is neither a plain key nor an item");
-  auto object = causal::decode_stored_object(row.object);
+  auto object = causal::decode_stored_object(row.object, &baselines);
   if (object) object->context.join(base);
   return object;
 }
@@ -91,7 +92,7 @@ Shard::Outcome<void> Shard::merge_linked_rows(const MergeLinked::Partition& page
                                               Bytes& failed_key) {
   Result<> all;
   for (const UnseenRow& row : page.rows) {
-    auto object = decode_linked_row(row, page.base);
+    auto object = decode_linked_row(row, page.base, baselines_);
     if (!object) return Result<>(std::unexpected(std::move(object.error())));
     if (is_on_reserve_ && object->live()) {
       // A key that was deleted and written again comes as one row, which must free the space as the delete would.
@@ -212,18 +213,19 @@ Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
   const auto is_absent = [&](causal::Dot dot) { return causal::has_dot_or_alias(remove.absent, dot); };
   RowPage page = plain_rows_of(remove.keys, absent_rows_max);
   page.needs = [&](Token, const RowSummary& row) { return !row.single || is_absent(*row.only_dot()); };
-  auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
-    const auto goes = [&](const causal::Sibling& one) { return !one.tombstone && is_absent(one.dot); };
-    if (std::ranges::binary_search(remove.skipped, key.token) || std::erase_if(object.siblings, goes) == 0)
-      return RowPage::Verdict::passed_over;
-    bytes += row_bytes;
-    if (bytes > absent_bytes_max && !puts.empty()) return RowPage::Verdict::no_room;
-    puts.push_back({.partition = partition,
-                    .key = key,
-                    .sibling = {.tombstone = true, .hlc = remove.hlc},
-                    .base = causal::encode(causal::fill(std::move(object), seen))});
-    return RowPage::Verdict::taken;
-  });
+  auto complete_to =
+      page.read(*engine_, &baselines_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+        const auto goes = [&](const causal::Sibling& one) { return !one.tombstone && is_absent(one.dot); };
+        if (std::ranges::binary_search(remove.skipped, key.token) || std::erase_if(object.siblings, goes) == 0)
+          return RowPage::Verdict::passed_over;
+        bytes += row_bytes;
+        if (bytes > absent_bytes_max && !puts.empty()) return RowPage::Verdict::no_room;
+        puts.push_back({.partition = partition,
+                        .key = key,
+                        .sibling = {.tombstone = true, .hlc = remove.hlc},
+                        .base = causal::encode_compact(causal::fill(std::move(object), seen))});
+        return RowPage::Verdict::taken;
+      });
   stop_deferring();
   if (!complete_to) return std::unexpected(std::move(complete_to.error()));
   slot(partition).damaged |= !*complete_to;

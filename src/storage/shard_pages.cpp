@@ -48,6 +48,7 @@ std::size_t saved_by_compression(const ring::Key& key, const causal::Object& obj
 /// Collects the rows of a Scan. A returned key says how far it has looked, as in RowPage::read().
 struct ScanReader {
   Engine& engine;
+  const causal::Baselines* baselines;
   const format::ScanRanges& ranges;
   const causal::Seen& seen;
   KnownRows& known;
@@ -76,14 +77,14 @@ struct ScanReader {
     };
     if (!names.empty()) return read_named(page, take);
     if (packed != nullptr) return read_packed(page, admit, take);
-    if (ranges.empty()) return page.read(engine, take);
+    if (ranges.empty()) return page.read(engine, baselines, take);
     const format::ScanRange whole{page.first, page.last};
     for (const format::ScanRange& range : ranges) {
       page.first = std::max(range.first, whole.first);
       page.last = std::min(range.last, whole.last);
       if (page.last < std::max(page.first, page.after.token)) continue;
       if (page.after.token < page.first) page.after = {};
-      auto complete_to = page.read(engine, take);
+      auto complete_to = page.read(engine, baselines, take);
       if (is_deferred(complete_to)) read_ahead(page, std::min(ranges.back().last, whole.last));
       if (!complete_to || !*complete_to) return complete_to;
       if (full) return rows.back().key;  // which may be of an earlier range
@@ -101,7 +102,7 @@ struct ScanReader {
         packed->push_back(*item);
         return Verdict::taken;
       }
-      auto object = decode_row(key.token, key.bytes, row);
+      auto object = decode_row(key.token, key.bytes, row, baselines);
       if (!object) return std::unexpected(std::move(object.error()));
       return take(key, *object, row.size());
     });
@@ -117,11 +118,12 @@ struct ScanReader {
       one.start = names[i];
       one.end = names[i] + '\0';
       bool has_space = true;
-      auto read = page.read(engine, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
-        const Verdict verdict = take(key, object, row_bytes);
-        has_space = verdict != Verdict::no_room;
-        return verdict;
-      });
+      auto read =
+          page.read(engine, baselines, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+            const Verdict verdict = take(key, object, row_bytes);
+            has_space = verdict != Verdict::no_room;
+            return verdict;
+          });
       if (!has_space || (is_deferred(read) && i >= fetched_at_once)) return item_key(range, names[i - 1]);
       if (is_deferred(read)) {
         std::vector<Token> next;
@@ -206,7 +208,7 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
     page.prefix = {};
     page.skips = [](ring::KeyKind kind) { return !ring::is_item(kind); };
   }
-  ScanReader reader{*engine_, scan.ranges, seen, known, answer.rows};
+  ScanReader reader{*engine_, &baselines_, scan.ranges, seen, known, answer.rows};
   format::ItemPage packed;
   if (scan.items) {
     page.items = &scan.items->range;
@@ -249,7 +251,7 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
     const auto object = open_row(key.token, key.bytes, row);
     if (!object) return std::unexpected(object.error());
     if (scan.lists_held) {
-      const auto decoded = causal::decode_stored_object(*object);
+      const auto decoded = causal::decode_stored_object(*object, &baselines_);
       if (!decoded) return std::unexpected(decoded.error());
       for (const causal::Sibling& sibling : decoded->siblings) answer.held.add(sibling.dot);
       const auto is_old = [&](const causal::Sibling& one) { return is_proposal_before(scan.stale_before, key, one); };
@@ -276,7 +278,7 @@ Shard::Outcome<Answer> Shard::execute(const ListDigests& list) {
                      .rows_max = list.rows_max,
                      .damage = RowPage::Damage::passed_over,
                      .names_only = true};
-  auto complete_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t) {
+  auto complete_to = page.read(*engine_, &baselines_, [&](const ring::Key& key, causal::Object& object, std::size_t) {
     if (!object.live()) return Verdict::passed_over;
     answer.rows.push_back({key, causal::digest(object)});
     return Verdict::taken;

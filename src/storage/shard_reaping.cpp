@@ -100,7 +100,7 @@ Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
                        .rows_max = spent_rows_max - rows.size(),
                        .damage = RowPage::Damage::passed_over,
                        .needs = may_go};
-    auto complete_to = page.read(*engine_, take);
+    auto complete_to = page.read(*engine_, &baselines_, take);
     if (!complete_to) return std::unexpected(std::move(complete_to.error()));
     const bool to_the_end = (*complete_to)->bytes.empty();
     if (to_the_end && leaves->last == index.tree().partition().last) break;

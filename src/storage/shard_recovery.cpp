@@ -17,7 +17,8 @@ constexpr std::size_t bytes_per_step = 4 * 1024 * 1024;
 
 /// Calls `visit` with each key of the range and its decoded row. `visit` may write.
 template <class Visit>
-Result<> for_each_row(Engine& engine, ring::Key after, Token last, const RowPredicate& needs, const Visit& visit) {
+Result<> for_each_row(Engine& engine, const causal::Baselines& baselines, ring::Key after, Token last,
+                      const RowPredicate& needs, const Visit& visit) {
   for (bool more = true; std::exchange(more, false);) {
     std::vector<std::pair<ring::Key, Bytes>> page;
     std::size_t bytes = 0;
@@ -30,7 +31,7 @@ Result<> for_each_row(Engine& engine, ring::Key after, Token last, const RowPred
     auto done = engine.has_summaries() ? engine.scan_beginning({.needs = needs}, after, last, take)
                                        : engine.scan(after, last, take);
     for (const auto& [key, row] : page)
-      if (done) done = visit(key, decode_row(key.token, key.bytes, row));
+      if (done) done = visit(key, decode_row(key.token, key.bytes, row, &baselines));
     if (!done) return done;
     if (more) after = page.back().first;
   }
@@ -68,27 +69,29 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
     }
     return Engine::Visit::go_on;
   });
-  auto done = for_each_row(*engine_, first, recover.last, needs, [&](const ring::Key& key, const auto& object) {
-    ++(object ? answer.kept : answer.lost);
-    if (!object) {
-      digests_.keep(key.token, 0);
-      return engine_->erase(key);
-    }
-    for (const causal::Sibling& sibling : object->siblings) {
-      shown.add(sibling.dot);
-      rewrite |= !object->context.covers(sibling.dot) && !before.covers(sibling.dot);
-    }
-    return Result<>{};
-  });
+  auto done =
+      for_each_row(*engine_, baselines_, first, recover.last, needs, [&](const ring::Key& key, const auto& object) {
+        ++(object ? answer.kept : answer.lost);
+        if (!object) {
+          digests_.keep(key.token, 0);
+          return engine_->erase(key);
+        }
+        for (const causal::Sibling& sibling : object->siblings) {
+          shown.add(sibling.dot);
+          rewrite |= !object->context.covers(sibling.dot) && !before.covers(sibling.dot);
+        }
+        return Result<>{};
+      });
   // The rows of a salvaged log already carry their contexts, so this transaction stays small.
   if (done && (rewrite || !shown.base().covers(before)))
-    done = for_each_row(*engine_, first, recover.last, {}, [&](const ring::Key& key, auto object) -> Result<> {
-      if (!object) return fail(ErrorCode::storage_failed, object.error().message);
-      object->context.join(before);
-      for (const causal::Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
-      slot.unstripped.add(*object);
-      return engine_->update(key, encode_row(key.token, *object));
-    });
+    done =
+        for_each_row(*engine_, baselines_, first, recover.last, {}, [&](const ring::Key& key, auto object) -> Result<> {
+          if (!object) return fail(ErrorCode::storage_failed, object.error().message);
+          object->context.join(before);
+          for (const causal::Sibling& sibling : object->siblings) object->context.advance(sibling.dot);
+          slot.unstripped.add(*object);
+          return engine_->update(key, encode_row(key.token, *object));
+        });
   if (!done) return std::unexpected(std::move(done.error()));
   slot.state = causal::PartitionState(ActorId{}, 0, std::move(shown));
   verification_.invalidate(recover.partition);
@@ -117,18 +120,19 @@ Result<> Shard::drop_replaced(PartitionId partition, const Inventory& inventory)
   const auto needs = [suspects = find_suspects({&inventory, 1})](Token token, const RowSummary&) {
     return std::ranges::binary_search(suspects, token);
   };
-  return for_each_row(*engine_, inventory.after, last.token, needs, [&](const ring::Key& key, auto object) -> Result<> {
-    const bool is_in_range = last.bytes.empty() || key.token < last.token || key.bytes <= last.bytes;
-    const auto goes = [&](const causal::Sibling& sibling) {
-      return is_replaced(sibling) || (is_proposal_before(inventory.stale_before, key, sibling) &&
-                                      !std::ranges::binary_search(inventory.old_keys, key.token));
-    };
-    if (!is_in_range || !object || std::erase_if(object->siblings, goes) == 0) return {};
-    verification_.invalidate(partition);  // or the row would be defended
-    causal::Object rest = causal::fill(*std::move(object), slot(partition).state.seen());
-    const auto merged = merge(partition, key, std::move(rest), Incoming::of_many);
-    return merged ? Result<>{} : std::unexpected(merged.error());
-  });
+  return for_each_row(
+      *engine_, baselines_, inventory.after, last.token, needs, [&](const ring::Key& key, auto object) -> Result<> {
+        const bool is_in_range = last.bytes.empty() || key.token < last.token || key.bytes <= last.bytes;
+        const auto goes = [&](const causal::Sibling& sibling) {
+          return is_replaced(sibling) || (is_proposal_before(inventory.stale_before, key, sibling) &&
+                                          !std::ranges::binary_search(inventory.old_keys, key.token));
+        };
+        if (!is_in_range || !object || std::erase_if(object->siblings, goes) == 0) return {};
+        verification_.invalidate(partition);  // or the row would be defended
+        causal::Object rest = causal::fill(*std::move(object), slot(partition).state.seen());
+        const auto merged = merge(partition, key, std::move(rest), Incoming::of_many);
+        return merged ? Result<>{} : std::unexpected(merged.error());
+      });
 }
 
 /// Handles a merge that would leave the key without siblings (causal/lost_row.hpp). Returns nothing if the merge is to
@@ -139,7 +143,8 @@ Result<std::optional<MergeAnswer>> Shard::guard_row(const Place& place, const ca
   if (causal::brings_write(object, stored, seen)) return std::nullopt;  // the common case, without a copy
   causal::Object ours = causal::fill(stored, seen);
   const auto show_ours = [&] {
-    return Merge{.partition = place.partition, .key = place.key, .object = causal::encode(ours), .authoritative = true};
+    return Merge{
+        .partition = place.partition, .key = place.key, .object = causal::encode_compact(ours), .authoritative = true};
   };
   if (incoming != Incoming::authoritative) {
     const auto check = causal::check_for_lost_row(ours, object);

@@ -21,14 +21,17 @@ Shard::Outcome<Answer> Shard::execute(const StripRows& strip) {
                      .skips = [](ring::KeyKind kind) { return kind == ring::KeyKind::chunk; }};
   std::vector<std::pair<ring::Key, Bytes>> smaller;
   std::size_t bytes = 0;
-  auto read_to = page.read(*engine_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
-    if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
-    if (!object.live()) return RowPage::Verdict::taken;  // it is reaped
-    // Only by this replica's own `seen`, which is what fills the row again.
-    Bytes row = encode_row(key.token, causal::strip(std::move(object), slot.state.seen()));
-    if (4 * row.size() <= 3 * row_bytes) smaller.emplace_back(key, std::move(row));
-    return RowPage::Verdict::taken;
-  });
+  auto read_to =
+      page.read(*engine_, &baselines_, [&](const ring::Key& key, causal::Object& object, std::size_t row_bytes) {
+        if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
+        if (!object.live()) return RowPage::Verdict::taken;  // it is reaped
+        // Only by this replica's own `seen`, which is what fills the row again.
+        object = causal::strip(std::move(object), slot.state.seen());
+        object.context.rebase(slot.state.seen().base().baseline());
+        Bytes row = encode_row(key.token, object);
+        if (4 * row.size() <= 3 * row_bytes) smaller.emplace_back(key, std::move(row));
+        return RowPage::Verdict::taken;
+      });
   stop_deferring();
   if (!read_to) return std::unexpected(std::move(read_to.error()));
   for (const auto& [key, row] : smaller)

@@ -99,12 +99,13 @@ Shard::Outcome<Answer> Shard::execute(const BuildTree& build) {
   constexpr std::size_t step_bytes = 1024 * 1024;  // requests wait for each step
   std::size_t bytes = 0;
   std::vector<std::pair<Token, RowShare>> shares;  // the page may be deferred, and read again
-  auto read_to = page.read(*engine_, [&](const ring::Key& key, const causal::Object& object, std::size_t row_bytes) {
-    if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
-    slot(build.partition).unstripped.add(object);
-    shares.emplace_back(key.token, share_of(key.token, object));
-    return RowPage::Verdict::taken;
-  });
+  auto read_to =
+      page.read(*engine_, &baselines_, [&](const ring::Key& key, const causal::Object& object, std::size_t row_bytes) {
+        if (std::exchange(bytes, bytes + row_bytes) >= step_bytes) return RowPage::Verdict::no_room;
+        slot(build.partition).unstripped.add(object);
+        shares.emplace_back(key.token, share_of(key.token, object));
+        return RowPage::Verdict::taken;
+      });
   if (!read_to) return std::unexpected(std::move(read_to.error()));
   for (const auto& [token, share] : shares) index->add({.bytes = {}, .token = token}, share);
   slot(build.partition).scrubs = !(*read_to)->bytes.empty();

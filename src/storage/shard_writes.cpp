@@ -18,6 +18,7 @@
 #include "storage/row.hpp"
 #include "storage/shard.hpp"
 #include "storage/sibling_limits.hpp"
+#include "storage/transient_records.hpp"
 
 /// The commands of a shard that change something. Each decides whether it can be done before it
 /// touches anything: what is begun here can only be undone with the whole batch.
@@ -157,7 +158,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   auto& [object, exists, is_outline] = **stored;
   if (!exists && !put.sibling.tombstone && !admits_new_key(*engine_, put.key))
     return Result<Answer>(fail(ErrorCode::disk_full, index_full_message));
-  auto base = put.base.empty() ? Result<causal::Object>() : causal::decode_filled_object(put.base);
+  auto base = put.base.empty() ? Result<causal::Object>() : causal::decode_filled_object(put.base, &baselines_);
   if (!base) return Result<Answer>(std::unexpected(std::move(base.error())));
   if (needs_record(put, object) && causal::count_retry_records(object) >= causal::retry_records_max)
     return Result<Answer>(fail(ErrorCode::in_doubt, "the key has too many recent retries to remember another"));
@@ -170,7 +171,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   PutAnswer answer{.dot = outcome.dot,
                    .siblings = live_siblings(outcome.filled, outcome.dot, put.now),
                    .context = outcome.filled.context,
-                   .object = causal::encode(outcome.filled),
+                   .object = causal::encode_compact(outcome.filled),
                    .dropped = outcome.filled.find(outcome.dot) == nullptr,
                    .record = outcome.record,
                    .complete = !unread_.contains(put.partition),
@@ -189,7 +190,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
 
 Shard::Outcome<Answer> Shard::execute(Merge& merge) {
   if (auto may = may_be_used(merge.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  auto incoming = causal::decode_filled_object(merge.object);
+  auto incoming = causal::decode_filled_object(merge.object, &baselines_);
   if (!incoming) return Result<Answer>(std::unexpected(std::move(incoming.error())));
   if (incoming->siblings.size() == 1) incoming->siblings.front().flags |= merge.flags;
   const Incoming plain = merge.looks_for_strays ? Incoming::hinted : Incoming::one;
@@ -316,7 +317,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   if (dropped || (incoming == Incoming::hinted && has_stray(outcome.filled, seen_by_sender)))
     answer.to_show = Merge{.partition = partition,
                            .key = key,
-                           .object = causal::encode(outcome.filled),
+                           .object = causal::encode_compact(outcome.filled),
                            .authoritative = outcome.filled.siblings.empty()};
   if ((answer.changed || outcome.learned) && !planted(Bug::seen_not_saved)) touch(partition);
   if (answer.changed) {
@@ -337,6 +338,8 @@ Shard::Outcome<Answer> Shard::execute(const DoubtActors& doubt) {
 Shard::Outcome<Answer> Shard::execute(const SaveRecord& save) {
   if (save.name.empty() || save.name.starts_with(reserved_prefix))
     return Result<Answer>(fail(ErrorCode::invalid, fmt::format("\"{}\" is no name for a record", save.name)));
+  if (save.name.starts_with(baseline_prefix))
+    if (auto added = baselines_.add(save.bytes); !added) return Result<Answer>(std::unexpected(added.error()));
   if (auto saved = save_sealed_record(*engine_, save.name, save.bytes); !saved)
     return std::unexpected(std::move(saved.error()));
   if (save.name == ring_record) learn_site(save.bytes);

@@ -1,6 +1,10 @@
 #pragma once
 
+#include <array>
+#include <string>
 #include <string_view>
+
+#include "base/ids.hpp"
 
 namespace starling::storage {
 
@@ -16,15 +20,23 @@ inline constexpr const char* ring_chain_record = "ring_chain";
 inline constexpr std::string_view seen_record_prefix = "storage.seen.";
 /// Likewise (changes/reaped_dots.hpp).
 inline constexpr std::string_view reaped_dots_prefix = "storage.reaped_dots.";
+/// Followed by the name of an update (causal/baselines.hpp). These never change, and a salvage finds them in the log.
+inline constexpr std::string_view baseline_prefix = "baselines.";
 /// Followed by a page's place (spilled_retries.hpp).
 inline constexpr std::string_view spilled_retries_prefix = "storage.retries.";
+
+/// Rows and partition states cannot be read without their baselines, so each update is in two records.
+inline std::array<std::string, 2> baseline_records_of(std::uint64_t update) {
+  return {std::string(baseline_prefix) + "a." + to_hex(update), std::string(baseline_prefix) + "b." + to_hex(update)};
+}
 
 /// Returns whether the record changes with ordinary requests and is not needed after a salvage. The log does not copy
 /// such records into its manifest.
 inline bool is_transient_record(std::string_view name) {
   return name.starts_with(receipt_record_prefix) || name.starts_with(seen_record_prefix) ||
          name.starts_with(spilled_retries_prefix) || name.starts_with(offloaded_receipts_prefix) ||
-         name.starts_with(reaped_dots_prefix) || name == witnessed_votes_record || name == ring_chain_record;
+         name.starts_with(reaped_dots_prefix) || name.starts_with(baseline_prefix) || name == witnessed_votes_record ||
+         name == ring_chain_record;
 }
 
 }  // namespace starling::storage

@@ -19,7 +19,10 @@ std::uint64_t first_missing(ActorId actor, std::uint64_t first, std::uint64_t la
 }  // namespace
 
 void UnreceivedWrites::on_stored(const causal::VersionVector& context, const causal::Seen& seen, std::uint64_t now_ms) {
-  for (const causal::Dot dot : context.entries()) {
+  // A context may be below its baseline, so this errs on the safe side.
+  if (const auto& baseline = context.baseline(); baseline && std::exchange(baseline_, baseline->name) != baseline->name)
+    on_stored(causal::VersionVector(baseline->entries), seen, now_ms);
+  for (const causal::Dot dot : context.differences()) {
     auto& [covered, gaps, hidden_ms] = actors_[dot.actor];
     if (dot.n <= covered) continue;
     const std::uint64_t missing = first_missing(dot.actor, std::exchange(covered, dot.n) + 1, dot.n, seen);

@@ -42,6 +42,7 @@ class UnreceivedWrites {
   static std::uint64_t latest_gap_ms(ActorId id, const Actor& actor, std::uint64_t limit, const causal::Seen& seen);
 
   std::map<ActorId, Actor> actors_;
+  std::uint64_t baseline_{};  ///< the name of the last one that was noted
 };
 
 }  // namespace starling::storage

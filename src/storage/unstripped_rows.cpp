@@ -15,7 +15,7 @@ constexpr std::uint64_t unstripped_rows_min = 16;
 }  // namespace
 
 void UnstrippedRows::add(const causal::Object& stored) {
-  const std::size_t entries = stored.context.entries().size();
+  const std::size_t entries = stored.context.differences().size() + (stored.context.baseline() ? 1 : 0);
   if (entries < unstripped_entries_min || !stored.live()) return;
   std::size_t value_bytes = 0;
   for (const causal::Sibling& sibling : stored.siblings) value_bytes += sibling.value.size();
@@ -28,9 +28,9 @@ bool UnstrippedRows::is_due(const causal::Seen& seen, std::uint64_t rows) const 
   if (!position_.bytes.empty()) return true;
   if (rows_ < std::max(unstripped_rows_min, rows / 8)) return false;
   // Under load, `seen` always lacks some of the latest dots.
-  causal::VersionVector uncovered = contexts_;
+  causal::VersionVector uncovered(contexts_.entries());
   uncovered.drop_covered_by(seen.base());
-  return 2 * uncovered.entries().size() <= contexts_.entries().size();
+  return 2 * uncovered.size() <= contexts_.size();
 }
 
 void UnstrippedRows::advance(ring::Key position) {

@@ -9,7 +9,7 @@ namespace starling::transfer {
 void Heir::on_message(NodeId from, wire::LeftoverOffer offer, Step& step) {
   if (auto admitted = asked_.admit(offer.epoch, step); !admitted)
     return refuse(from, offer, std::move(admitted.error()), step);
-  auto theirs = from_wire(offer.views, step.view.ring.partitions_of(step.self));
+  auto theirs = from_wire(offer.views, step.view.ring.partitions_of(step.self), step.view.baselines);
   if (!theirs) return refuse(from, offer, std::move(theirs.error()), step);
   storage::Survey survey;
   for (const TheirView& view : *theirs) survey.partitions.push_back(view.partition);
@@ -23,7 +23,7 @@ bool Heir::on_storage(port::Ticket ticket, Result<storage::Answer>& found, Step&
 }
 
 void Heir::answer(NodeId from, const wire::LeftoverOffer& offer, storage::SurveyAnswer& ours, Step& step) {
-  auto theirs = from_wire(offer.views, step.view.ring.partitions_of(step.self));
+  auto theirs = from_wire(offer.views, step.view.ring.partitions_of(step.self), step.view.baselines);
   if (!theirs) return refuse(from, offer, {ErrorCode::stale_ring, "the ring has changed meanwhile"}, step);
   ensure(std::ranges::equal(ours.partitions, *theirs, {}, &storage::PartitionSurvey::partition, &TheirView::partition),
          "a former owner is released only by a survey of the same partition");

@@ -83,7 +83,7 @@ Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, p
   if (stage_ != Stage::asked || from != share_.first || reply.request != request_) return Progress::not_mine;
   if (reply.error || step.view.ring.version(share_.second) != version_) return fail();
   if (manner_.purpose == Purpose::barrier && !wanted_) {
-    auto theirs = causal::decode_seen(reply.seen);
+    auto theirs = causal::decode_seen(reply.seen, step.view.baselines);
     if (!theirs) return fail();
     begin(share_, *std::move(theirs), step);
     return Progress::under_way;
@@ -95,7 +95,7 @@ Pull::Progress Pull::on_reply(NodeId from, wire::PullReply& reply, Pace& pace, p
   rows_ += reply.rows.size();
   bytes_ += bytes;
   if (auto merged = merge(reply, step); !merged) {
-    step.out.notice(port::NoticeKind::message_malformed, port::Severity::warning, from, merged.error().message);
+    step.out.notice_undecodable(from, merged.error());
     return fail();
   }
   if (stage_ != Stage::merging) ask(pace, step);
@@ -114,7 +114,7 @@ Pull::Progress Pull::after_page(Pace& pace, port::Step& step) {
 }
 
 Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
-  auto seen = causal::decode_seen(reply.seen);
+  auto seen = causal::decode_seen(reply.seen, step.view.baselines);
   if (!seen) return std::unexpected(std::move(seen.error()));
   if (!promised_) promised_ = *seen;
   at_end_ = reply.complete_to.empty();
@@ -143,13 +143,13 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
     if (!key) return std::unexpected(std::move(key.error()));
     if (step.view.ring.partition_of(key->token) != share_.second)
       return starling::fail(ErrorCode::malformed, "a pulled row of another partition");
-    auto object = causal::decode_stored_object(row.object);
+    auto object = causal::decode_stored_object(row.object, step.view.baselines);
     if (!object) return std::unexpected(std::move(object.error()));
     page.rows.push_back({*std::move(key), causal::fill(*std::move(object), *seen)});
   }
   step.out.count(port::NoticeKind::row_pulled, page.rows.size());
   if (lists_held_ && !reply.held.empty()) {
-    auto held = causal::decode_seen(reply.held);
+    auto held = causal::decode_seen(reply.held, step.view.baselines);
     if (!held) return std::unexpected(std::move(held.error()));
     const ring::Key last = at_end_ ? ring::Key{.bytes = {}, .token = tokens.last} : after_;
     page.inventories.push_back({page_after, last, *std::move(seen), *std::move(held)});
@@ -186,7 +186,7 @@ Pull::Progress Pull::on_storage(port::Ticket ticket, Result<storage::Answer>& an
   }
   // Each request has it. Beyond so many gaps, receiving some rows again costs less.
   constexpr std::size_t gaps_max = 8192;
-  ours_ = causal::encode(causal::abbreviate(ours, gaps_max));
+  ours_ = causal::encode_compact(causal::abbreviate(ours, gaps_max));
   ask(pace, step);
   return Progress::under_way;
 }

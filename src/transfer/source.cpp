@@ -45,7 +45,7 @@ Result<> Source::admit(NodeId from, const wire::PullRequest& pull, const Step& s
 
 void Source::on_message(NodeId from, wire::PullRequest pull, Step& step) {
   if (auto admitted = admit(from, pull, step); !admitted) return refuse(from, pull, std::move(admitted.error()), step);
-  auto seen = causal::decode_seen(pull.seen);
+  auto seen = causal::decode_seen(pull.seen, step.view.baselines);
   if (!seen) return refuse(from, pull, std::move(seen.error()), step);
   auto after = after_of(pull.after, pull.partition, step.view.ring);
   if (!after) return refuse(from, pull, std::move(after.error()), step);
@@ -80,7 +80,7 @@ void Source::answer(NodeId from, const wire::PullRequest& pull, storage::ScanUns
   }
   wire::PullReply reply{.request = pull.request,
                         .error = {},
-                        .seen = causal::encode(page.seen),
+                        .seen = causal::encode_compact(page.seen),
                         .rows = {},
                         .complete_to = std::move(page.complete_to.bytes),
                         .held = pull.lists_held ? causal::encode(page.held) : Bytes(),

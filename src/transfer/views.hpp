@@ -24,6 +24,7 @@ struct TheirView {
 wire::RepairView to_wire(const storage::PartitionSurvey& survey);
 /// `malformed` unless each is of a partition that both own, and comes once, in order.
 Result<std::vector<TheirView>> from_wire(const std::vector<wire::RepairView>& views,
-                                         const std::vector<PartitionId>& shared);
+                                         const std::vector<PartitionId>& shared,
+                                         const causal::Baselines* baselines = nullptr);
 
 }  // namespace starling::transfer

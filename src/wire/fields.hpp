@@ -109,6 +109,13 @@ auto fields(Of<ScanReply> auto& m) {
 constexpr MessageKind kind(Type<ItemsChanged>) { return {67, "items_changed", 5}; }
 auto fields(Of<ItemsChanged> auto& m) { return list(m.collection, since(6, m.range)); }
 
+constexpr MessageKind kind(Type<BaselinesHeld>) { return {75, "baselines_held", 7}; }
+auto fields(Of<BaselinesHeld> auto& m) { return std::tie(m.digest, m.names, m.reply_wanted); }
+constexpr MessageKind kind(Type<BaselinesRequest>) { return {76, "baselines_request", 7}; }
+auto fields(Of<BaselinesRequest> auto& m) { return std::tie(m.names); }
+constexpr MessageKind kind(Type<BaselinesReply>) { return {77, "baselines_reply", 7}; }
+auto fields(Of<BaselinesReply> auto& m) { return std::tie(m.update); }
+
 constexpr MessageKind kind(Type<FlowMark>) { return {68, "flow_mark", 6}; }
 auto fields(Of<FlowMark> auto& m) { return std::tie(m.number); }
 constexpr MessageKind kind(Type<FlowAck>) { return {69, "flow_ack", 6}; }

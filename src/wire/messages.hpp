@@ -177,6 +177,25 @@ struct ItemsChanged {
   friend bool operator==(const ItemsChanged&, const ItemsChanged&) = default;
 };
 
+// --- Baselines (repair/baseline_exchange.hpp) -------------------------------------------------
+
+/// Says which updates the sender has stored.
+struct BaselinesHeld {
+  std::uint64_t digest{};              ///< of all
+  std::vector<std::uint64_t> names{};  ///< of those that the receiver may lack
+  bool reply_wanted{};
+  friend bool operator==(const BaselinesHeld&, const BaselinesHeld&) = default;
+};
+struct BaselinesRequest {
+  std::vector<std::uint64_t> names;
+  friend bool operator==(const BaselinesRequest&, const BaselinesRequest&) = default;
+};
+/// One for each requested name.
+struct BaselinesReply {
+  Bytes update;
+  friend bool operator==(const BaselinesReply&, const BaselinesReply&) = default;
+};
+
 // --- Flow control (flow/control.hpp) ----------------------------------------------------------
 
 /// Follows some data, so that its sender learns how soon that is received and stored.
@@ -378,7 +397,8 @@ struct Message
                    AtomicOutcome, AtomicPrepare, AtomicPromise, AtomicAccept, AtomicAccepted, AtomicSync,
                    AtomicSyncReply, BucketSizesRequest, BucketSizesReply, VoterReport, AtomicChanged, BackupReport,
                    BarrierPassed, Reclaim, ExpiryCheck, ExpiryMerge, ExpiryReply, ItemsChanged, FlowMark, FlowAck,
-                   AtomicReceipts, AtomicConfirm, AtomicConfirmed, FeedRequest, FeedReply> {
+                   AtomicReceipts, AtomicConfirm, AtomicConfirmed, FeedRequest, FeedReply, BaselinesHeld,
+                   BaselinesRequest, BaselinesReply> {
   using variant::variant;
   Message();
   Message(const Message&);

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "causal/codec.hpp"
 #include "format/msgpack_reader.hpp"
 #include "wire/fields.hpp"
 
@@ -21,6 +22,8 @@ struct FieldReader : Reader {
   FieldReader(BytesView bytes, Version spoken) : Reader(bytes), version(spoken) {}
   Version version;
   std::size_t list_bytes_left = SIZE_MAX;  ///< the memory that the items of further lists may take
+  const causal::Baselines* baselines{};    ///< for the dots in messages of links and the feed
+  bool lacks_baseline{};
 };
 
 [[gnu::noinline]] void read(FieldReader& reader, Address& address);

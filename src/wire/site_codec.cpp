@@ -8,12 +8,17 @@
 #include "wire/site_fields.hpp"
 #include "wire/write.hpp"
 
+#include <algorithm>
+
 namespace starling::wire {
 namespace {
 
 constexpr std::uint32_t site_message_items = 3;
 /// The structs of a page of the smallest rows fit. An item of a list can take 30 times the bytes in which it travels.
 constexpr std::size_t list_bytes_max = 64 * 1024 * 1024;
+
+/// Tells the writer of dots to name their baselines. It has the fields of `site_version`, and is sent as that.
+constexpr Version compact_site_version = site_version + 1;
 
 template <class T>
 concept Dots = std::same_as<T, causal::Seen> || std::same_as<T, causal::VersionVector>;
@@ -22,8 +27,9 @@ concept Dots = std::same_as<T, causal::Seen> || std::same_as<T, causal::VersionV
 
 /// Dots travel in their canonical encoding, or as empty bytes if there are none.
 template <class To, Dots T>
-[[gnu::noinline]] To write(To to, const T& dots, Version) {
-  return to.bin(dots == T() ? Bytes() : causal::encode(dots));
+[[gnu::noinline]] To write(To to, const T& dots, Version version) {
+  if (dots.empty()) return to.bin(Bytes());
+  return to.bin(version == compact_site_version ? causal::encode_compact(dots) : causal::encode(dots));
 }
 
 template <Dots T>
@@ -32,9 +38,10 @@ template <Dots T>
   if (bytes.empty()) return;
   Result<T> decoded;
   if constexpr (std::same_as<T, causal::Seen>)
-    decoded = causal::decode_seen(bytes);
+    decoded = causal::decode_seen(bytes, reader.baselines);
   else
-    decoded = causal::decode_version_vector(bytes);
+    decoded = causal::decode_version_vector(bytes, reader.baselines);
+  reader.lacks_baseline |= !decoded && decoded.error().code == ErrorCode::not_ready;
   if (!decoded) return reader.fail();
   dots = *std::move(decoded);
 }
@@ -49,17 +56,23 @@ SiteMessage::~SiteMessage() = default;
 Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message, Version version) {
   Bytes out;
   append_written(out, [&](auto to) {
-    return write_all(to.array(site_message_items).natural(version), std::tie(header, message), version);
+    return write_all(to.array(site_message_items).natural(std::min(version, site_version)), std::tie(header, message),
+                     version);
   });
   return out;
+}
+
+Bytes encode_compact_site_message(const SiteHeader& header, const SiteMessage& message) {
+  return encode_site_message(header, message, compact_site_version);
 }
 
 Version first_version_of(const SiteMessage& message) {
   return std::visit([]<class T>(const T&) { return kind(Type<T>{}).since; }, message);
 }
 
-Result<DecodedSiteMessage> decode_site_message(BytesView bytes) {
+Result<DecodedSiteMessage> decode_site_message(BytesView bytes, const causal::Baselines* baselines) {
   FieldReader reader(bytes, site_version);
+  reader.baselines = baselines;
   const std::size_t items = reader.array();
   const std::uint64_t version = reader.natural();
   if (reader.ok() && version > site_version)
@@ -71,6 +84,7 @@ Result<DecodedSiteMessage> decode_site_message(BytesView bytes) {
   reader.version = decoded.version;
   reader.list_bytes_left = list_bytes_max;
   read_all(reader, std::tie(decoded.header, decoded.message));
+  if (reader.lacks_baseline) return fail(ErrorCode::not_ready, "this node still lacks a baseline of its peers");
   if (!reader.finished() || items != site_message_items || version < oldest_site_version)
     return fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid message between sites", bytes.size()));
   return decoded;

@@ -4,6 +4,7 @@
 
 #include "base/bytes.hpp"
 #include "base/error.hpp"
+#include "causal/codec.hpp"
 #include "wire/changes.hpp"
 #include "wire/feed_messages.hpp"
 #include "wire/home_messages.hpp"
@@ -46,11 +47,13 @@ struct DecodedSiteMessage {
 
 /// Returns the MessagePack array [version, header, message]. Only a request to another site has ids in its header.
 Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message, Version version = site_version);
+/// Does so in the newest version, for a reader that has this node's baselines.
+Bytes encode_compact_site_message(const SiteHeader& header, const SiteMessage& message);
 
 /// Returns the first version that has this kind of message.
 Version first_version_of(const SiteMessage& message);
 /// Fails with `unsupported` for a later version, and otherwise like decode_message(). A message whose lists would take
-/// too much memory is malformed.
-Result<DecodedSiteMessage> decode_site_message(BytesView bytes);
+/// too much memory is malformed. Fails with `not_ready` for a baseline that `baselines` lacks.
+Result<DecodedSiteMessage> decode_site_message(BytesView bytes, const causal::Baselines* baselines = nullptr);
 
 }  // namespace starling::wire

@@ -21,7 +21,8 @@ namespace starling::wire {
 /// Watches subscribe to ranges, and replicas say how far they have reaped. Once that upgrade is finished, items can be
 /// atomic. Gossip has the HTTP addresses. Clusters can be linked (site_codec.hpp).
 /// 7: a ring can come with the hashes of all earlier ones. Once that upgrade is finished, siblings hold the ids of the
-/// writes that they replace. Reports on links tell of a silent source, its clocks, and discarded writes.
+/// writes that they replace. Reports on links tell of a silent source, its clocks, and discarded writes. Nodes
+/// exchange baselines once that upgrade is finished, and clocks may then name one.
 using Version = std::uint32_t;
 inline constexpr Version oldest_version = 1;
 inline constexpr Version newest_version = 7;

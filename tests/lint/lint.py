@@ -62,7 +62,7 @@ CORE = ("base", "format", "causal", "ring", "wire", "port", "membership", "topol
         "flow", "feed", "sites")
 # As in backup/core, the callbacks of an operation own its state together.
 CALLBACK_STYLE = ("feed", "sites")
-SHARED_OWNERSHIP = r"\bshared_ptr\b"
+SHARED_OWNERSHIP = r"\bshared_ptr\b(?!<const )"  # an immutable value may be shared
 CORE_FORBIDDEN = [
     (r"\b(steady_clock|system_clock|high_resolution_clock|clock_gettime|gettimeofday)\b", "a clock in the core"),
     (r"#include <(thread|mutex|condition_variable|atomic|future|shared_mutex)>", "threads in the core"),

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/random.hpp"
+#include "storage/baseline_records.hpp"
 #include "storage/boot.hpp"
 #include "storage/kept_state.hpp"
 #include "storage/log/disk_files.hpp"
@@ -48,9 +49,11 @@ Result<std::unique_ptr<storage::Engine>> open_existing(const std::filesystem::pa
 Result<States> read_states(storage::Engine& engine) {
   auto rows = engine.load_states();
   if (!rows) return std::unexpected(rows.error());
+  const auto baselines = storage::load_baselines(engine);
+  if (!baselines) return std::unexpected(baselines.error());
   States states;
   for (const auto& [partition, sealed] : rows->rows) {
-    auto kept = storage::decode_kept(partition, sealed);
+    auto kept = storage::decode_kept(partition, sealed, &*baselines);
     if (!kept) return std::unexpected(std::move(kept.error()));
     states.emplace(partition, std::move(kept->state));
   }
@@ -62,9 +65,11 @@ PartitionId partition_of(Token token, std::uint32_t partitions) {
 }
 
 Result<std::vector<Write>> find_writes(storage::Engine& engine, const States& states, std::uint32_t partitions) {
+  const auto baselines = storage::load_baselines(engine);
+  if (!baselines) return std::unexpected(baselines.error());
   std::vector<Write> writes;
   auto scanned = engine.scan({}, last_token, [&](Token token, BytesView key, BytesView row) {
-    const auto object = storage::decode_row(token, key, row);
+    const auto object = storage::decode_row(token, key, row, &*baselines);
     const auto state = states.find(partition_of(token, partitions));
     if (!object || state == states.end()) return storage::Engine::Visit::go_on;
     Write write{{.bytes = Bytes(key), .token = token}, 0, {}};

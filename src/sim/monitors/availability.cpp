@@ -127,6 +127,17 @@ bool has_forgotten_secret(const Conditions& conditions, HostIndex host) {
   return !has_secret(conditions.ring_of(host)) && std::ranges::any_of(conditions.rings_of(host, {}), has_secret);
 }
 
+/// Returns whether the node has had the time to fetch baselines from a majority of the members.
+bool reaches_majority(const Conditions& conditions, const Attempt& attempt) {
+  const auto members = conditions.ring_of(attempt.host)->members();
+  const auto is_reached = [&](const ring::Member& member) {
+    const auto host = conditions.host_of(member.id);
+    return host && conditions.is(*host, Machine::serving, attempt.began - Grace::started) &&
+           conditions.are(attempt.host, *host, Way::open, attempt.began - Grace::settled);
+  };
+  return 2 * std::ranges::count_if(members, is_reached) > std::ssize(members);
+}
+
 }  // namespace
 
 std::optional<Exemption> Availability::find_obstacle(const Needs& needs, const Attempt& attempt,
@@ -163,6 +174,10 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
     return Exemption::node_impaired;
   if (attempt.words.contains(coordinator::unknown_secret_message) && has_forgotten_secret(conditions_, attempt.host))
     return Exemption::unnoticed_rollback;
+  if (attempt.words.contains(coordinator::lost_baseline_message) && conditions_.was_rolled_back())
+    return Exemption::site_rollback;
+  if (attempt.words.contains(coordinator::missing_baseline_message) && !reaches_majority(conditions_, attempt))
+    return Exemption::no_quorum;
   const bool lacks_time = attempt.words.contains(unknown_time().message);
   if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
     if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;

@@ -48,6 +48,9 @@ class Conditions {
   void poll();
   /// Records a fault, which polling might not observe.
   void on_fault(FaultKind kind);
+  /// Records that all disks have returned to a snapshot.
+  void on_rolled_back() { was_rolled_back_ = true; }
+  bool was_rolled_back() const { return was_rolled_back_; }
 
   bool is(HostIndex host, Machine condition, Instant since) const;
   bool has_quick_disk(HostIndex host, Instant since) const { return machines_.at(host).is_quick.has_been(true, since); }
@@ -147,6 +150,7 @@ class Conditions {
   Calm calm_;
   Instant founded_{unbounded};
   Instant polled_;
+  bool was_rolled_back_{};
   bool unnoticed_{};  ///< connections may stay silent for the whole run
 };
 

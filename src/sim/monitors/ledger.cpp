@@ -8,6 +8,7 @@
 #include "causal/compressed.hpp"
 #include "ring/ring.hpp"
 #include "sim/world/keys.hpp"
+#include "storage/transient_records.hpp"
 #include "topology/cluster_record.hpp"
 
 namespace starling::sim {
@@ -42,7 +43,7 @@ void Ledger::on_committed(const storage::Command& command, const Result<storage:
   const auto* get = std::get_if<storage::Get>(&command);
   if (get && answer) on_state(get->key, std::get<storage::GetAnswer>(*answer).object);
   if (merge && answer)
-    if (const auto object = causal::decode_object(merge->object)) on_merged(merge->partition, *object);
+    if (const auto object = causal::decode_object(merge->object, &baselines_)) on_merged(merge->partition, *object);
   if (merge && answer) coverage_.judge("no lost row");
   if (const auto* merged = answer ? std::get_if<storage::MergeAnswer>(&*answer) : nullptr; merged && merged->row_lost)
     report("no lost row", "a replica had to defend its value against a state that nothing explains", merge->key);
@@ -63,7 +64,7 @@ void Ledger::on_linked(const storage::Command& command, const Result<storage::An
   const auto witness = [this](const auto& pages) {
     for (const auto& page : pages)
       for (const storage::UnseenRow& row : page.rows)
-        if (const auto object = causal::decode_object(row.object)) on_merged(page.partition, *object);
+        if (const auto object = causal::decode_object(row.object, &baselines_)) on_merged(page.partition, *object);
   };
   if (const auto* read = answer ? std::get_if<storage::ReadChangesAnswer>(&*answer) : nullptr) witness(read->pages);
   if (const auto* merge = std::get_if<storage::MergeLinked>(&command); merge && answer) witness(merge->partitions);
@@ -73,7 +74,7 @@ void Ledger::on_linked(const storage::Command& command, const Result<storage::An
 
 void Ledger::on_deleted(const storage::DeleteAbsent& command, const storage::DeleteAbsentAnswer& answer) {
   for (const storage::UnseenRow& row : answer.rows) {
-    const causal::Object object = causal::decode_object(row.object).value();
+    const causal::Object object = causal::decode_object(row.object, &baselines_).value();
     // Another comparison may have added a tombstone in the same millisecond.
     std::optional<Issued> added;
     for (const causal::Sibling& sibling : object.siblings)
@@ -89,7 +90,7 @@ void Ledger::on_put(const storage::Put& put, const storage::PutAnswer& answer) {
     reissued_.emplace_back(put.key, original_value(put));
   if (answer.record.actor) on_issued(put.partition, answer.record, 0);
   keys_.emplace(put.key, put.partition);
-  if (const auto object = causal::decode_object(answer.object)) on_state(put.key, *object);
+  if (const auto object = causal::decode_object(answer.object, &baselines_)) on_state(put.key, *object);
 }
 
 bool Ledger::on_issued(PartitionId partition, causal::Dot dot, std::uint64_t request) {
@@ -141,6 +142,7 @@ void Ledger::on_reaped(const storage::Reap& reap, const storage::ReapAnswer& ans
 }
 
 void Ledger::on_saved(const storage::SaveRecord& save) {
+  if (save.name.starts_with(storage::baseline_prefix)) (void)baselines_.add(save.bytes);
   if (save.name != topology::ring_record_name || save.bytes.empty()) return;
   const auto ring = ring::decode_ring(save.bytes);
   if (!ring) return;

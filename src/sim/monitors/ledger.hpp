@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "causal/baselines.hpp"
 #include "causal/dot.hpp"
 #include "sim/check/history.hpp"
 #include "sim/check/loss.hpp"
@@ -69,6 +70,7 @@ class Ledger {
   std::vector<std::pair<ring::Key, Bytes>> reissued_;
   std::vector<std::pair<ring::Key, Bytes>> retried_;
   std::vector<Violation> violations_;
+  causal::Baselines baselines_;  ///< of all nodes
   Coverage coverage_;
 };
 

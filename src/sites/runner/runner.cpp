@@ -28,13 +28,14 @@ bool carries_rows(const wire::SiteMessage& message) {
 
 Result<Bytes> encode_for_member(const wire::SiteMessage& message, wire::Version version) {
   if (version < wire::first_version_of(message)) return fail(ErrorCode::unsupported, "a member runs an older release");
-  Bytes payload = wire::encode_site_message({}, message, version);
+  Bytes payload = version == wire::site_version ? wire::encode_compact_site_message({}, message)
+                                                : wire::encode_site_message({}, message, version);
   if (payload.size() <= wire::feed_payload_max) return payload;
   return fail(ErrorCode::invalid, fmt::format("{} bytes are too many for one message between nodes", payload.size()));
 }
 
-Result<wire::SiteMessage> message_in(BytesView payload) {
-  auto decoded = wire::decode_site_message(payload);
+Result<wire::SiteMessage> message_in(BytesView payload, const causal::Baselines* baselines = nullptr) {
+  auto decoded = wire::decode_site_message(payload, baselines);
   if (!decoded) return std::unexpected(std::move(decoded.error()));
   return std::move(decoded->message);
 }
@@ -146,7 +147,7 @@ void Runner::start_ask(NodeId node, wire::SiteMessage request, OnMessage then, D
 }
 
 void Runner::on_message(NodeId from, const wire::FeedRequest& request) {
-  auto decoded = wire::decode_site_message(request.payload);
+  auto decoded = wire::decode_site_message(request.payload, view().baselines);
   const wire::Version version = decoded ? decoded->version : wire::oldest_site_version;
   const auto respond = [this, from, id = request.request, version](const Result<wire::SiteMessage>& reply) {
     Result<Bytes> payload = reply ? encode_for_member(*reply, version) : std::unexpected(reply.error());
@@ -154,7 +155,7 @@ void Runner::on_message(NodeId from, const wire::FeedRequest& request) {
     out().send(from, wire::FeedReply{id, std::nullopt, ring().epoch(), *std::move(payload), carries_rows(*reply)});
   };
   if (decoded) return handlers_.handle(from, std::move(decoded->message), respond);
-  out().notice(port::NoticeKind::message_malformed, port::Severity::warning, from, decoded.error().message);
+  out().notice_undecodable(from, decoded.error());
   respond(std::unexpected(decoded.error()));
 }
 
@@ -162,7 +163,7 @@ void Runner::on_message(NodeId from, const wire::FeedReply& reply) {
   const auto found = questions_.find(reply.request);
   if (found == questions_.end() || found->second.node != from) return;
   const auto question = questions_.extract(found);
-  question.mapped().then(reply.error ? std::unexpected(*reply.error) : message_in(reply.payload));
+  question.mapped().then(reply.error ? std::unexpected(*reply.error) : message_in(reply.payload, view().baselines));
 }
 
 void Runner::fail_questions(const std::function<bool(Question&)>& has_failed, const char* why) {

@@ -9,7 +9,7 @@ namespace starling::storage::log {
 
 Bytes RowContexts::fill(const Entry& entry, Position horizon) const {
   const Token token = entry.id.token;
-  auto object = decode_row(token, entry.key, entry.row);
+  auto object = decode_row(token, entry.key, entry.row, &baselines_);
   if (!object) return Bytes(entry.row);
   if (planted(Bug::uncovered_row_current)) horizon.segment = ~std::uint32_t{0};
   const PartitionId partition{static_cast<std::uint16_t>(static_cast<__uint128_t>(token.value) * partitions_ >> 64)};
@@ -28,7 +28,7 @@ Bytes RowContexts::encode() const {
   header.varint(seen_.size());
   Bytes bytes = std::move(header).take();
   for (const auto& [key, seen] : seen_) {
-    const Bytes encoded = causal::encode(seen);
+    const Bytes encoded = causal::encode_compact(seen);
     ByteWriter out(4 * varint_bytes_max + encoded.size());
     out.varint(key.first.value);
     out.varint(key.second.segment);
@@ -36,6 +36,7 @@ Bytes RowContexts::encode() const {
     out.sized_bytes(encoded);
     bytes += std::move(out).take();
   }
+  for (const auto& [name, update] : baselines_.updates()) bytes += encode_varint(update.size()) + update;
   return bytes;
 }
 
@@ -43,12 +44,18 @@ Result<RowContexts> RowContexts::decode(BytesView bytes) {
   ByteReader in(bytes);
   RowContexts contexts;
   contexts.partitions_ = static_cast<std::uint32_t>(in.varint());
+  std::map<std::pair<PartitionId, Position>, BytesView> encoded;
   for (std::size_t left = in.count(4); left > 0; --left) {
     const PartitionId partition{static_cast<std::uint16_t>(in.varint())};
     const Position horizon{static_cast<std::uint32_t>(in.varint()), static_cast<std::uint32_t>(in.varint())};
-    const auto seen = causal::decode_seen(in.sized_bytes());
+    encoded[{partition, horizon}] = in.sized_bytes();
+  }
+  while (!in.rest().empty())
+    if (auto added = contexts.baselines_.add(in.sized_bytes()); !added) return std::unexpected(added.error());
+  for (const auto& [key, dots] : encoded) {
+    const auto seen = causal::decode_seen(dots, &contexts.baselines_);
     if (!seen) return std::unexpected(seen.error());
-    contexts.add(partition, horizon, *seen);
+    contexts.add(key.first, key.second, *seen);
   }
   return contexts;
 }

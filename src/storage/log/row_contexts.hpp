@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.hpp"
+#include "causal/baselines.hpp"
 #include "causal/seen.hpp"
 #include "storage/log/entry.hpp"
 
@@ -19,6 +20,7 @@ class RowContexts {
  public:
   /// Sets the number of partitions of the ring.
   void set_partitions(std::uint32_t partitions) { partitions_ = partitions; }
+  causal::Baselines& baselines() { return baselines_; }
   /// Records a partition's `seen`. Call in log order.
   void add(PartitionId partition, Position horizon, const causal::Seen& seen) { seen_[{partition, horizon}] = seen; }
 
@@ -30,6 +32,7 @@ class RowContexts {
 
  private:
   std::uint32_t partitions_{};
+  causal::Baselines baselines_;
   std::map<std::pair<PartitionId, Position>, causal::Seen> seen_;
 };
 

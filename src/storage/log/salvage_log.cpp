@@ -14,6 +14,7 @@
 #include "storage/log/saved_index.hpp"
 #include "storage/log/staged_log.hpp"
 #include "storage/records.hpp"
+#include "storage/transient_records.hpp"
 
 /// A salvage has three phases, and a marker file says which one to resume:
 ///
@@ -74,21 +75,29 @@ class LogSalvage {
     for (const auto& record : manifest_.records) records_[Token{hash64(record.first)}] = record;
     const auto apply = [this](const Place& place, const Entry& entry) {
       if (entry.table.kind == TableId::Kind::states) apply_state(place, entry);
-      if (entry.table.kind == TableId::Kind::records && place.begin() >= manifest_.end)
-        records_[entry.id.token] = Engine::Record(entry.key, entry.row);
+      if (entry.table.kind == TableId::Kind::records) apply_record(place, entry);
       if (place.begin() >= indexed_to_) indexes_[entry.table].set(entry.id, entry.erased ? Place{} : place);
     };
     for (const std::uint32_t segment : damage_.segments)
       if (auto read = visit_intact(files_, segment, apply); !read) return read;
+    // Compaction may have moved a baseline behind the states that name it.
+    for (const auto& [key, sealed] : states_)
+      if (const auto kept = decode_kept(key.first, sealed, &contexts_.baselines()))
+        contexts_.add(key.first, key.second, kept->state.seen());
     return {};
+  }
+
+  void apply_record(const Place& place, const Entry& entry) {
+    const bool is_baseline = entry.key.starts_with(baseline_prefix);
+    if (is_baseline) (void)contexts_.baselines().add(unseal_record(entry.key, entry.row).value_or(BytesView()));
+    if (is_baseline || place.begin() >= manifest_.end) records_[entry.id.token] = Engine::Record(entry.key, entry.row);
   }
 
   void apply_state(const Place& place, const Entry& entry) {
     const PartitionId partition{static_cast<std::uint16_t>(entry.id.token.value)};
-    const auto kept = decode_kept(partition, entry.row);
-    if (!kept) return;
-    contexts_.add(partition, horizon_of(place), kept->state.seen());
-    is_dropping_[partition] = kept->going;
+    if (!unseal(entry.row, partition.value)) return;
+    states_[{partition, horizon_of(place)}] = entry.row;
+    is_dropping_[partition] = entry.row == encode_going(partition);
   }
 
   Result<> count_partitions() {
@@ -194,9 +203,10 @@ class LogSalvage {
   Manifest manifest_;
   DamageMap damage_;
   Indexes indexes_;
-  Position indexed_to_;                      ///< the saved index reflects the log up to here
-  std::map<Token, Engine::Record> records_;  ///< erased ones are empty
-  std::map<PartitionId, bool> is_dropping_;  ///< for every partition that has a state
+  Position indexed_to_;                                       ///< the saved index reflects the log up to here
+  std::map<Token, Engine::Record> records_;                   ///< erased ones are empty
+  std::map<PartitionId, bool> is_dropping_;                   ///< for every partition that has a state
+  std::map<std::pair<PartitionId, Position>, Bytes> states_;  ///< the last before each horizon
   RowContexts contexts_;
   std::uint64_t rows_{};
 };

@@ -136,17 +136,21 @@ TEST_CASE("a varint of any length is LEB128, and only its whole and shortest for
 }
 
 TEST_CASE("a version vector has one encoding") {
-  CHECK(has_one_encoding<VersionVector>(arbitrary_vector, decode_version_vector));
+  CHECK(has_one_encoding<VersionVector>(arbitrary_vector, [](BytesView bytes) { return decode_version_vector(bytes); }));
 }
 
 TEST_CASE("a dot set has one encoding") { CHECK(has_one_encoding<DotSet>(arbitrary_dot_set, decode_dot_set)); }
 
-TEST_CASE("what was seen has one encoding") { CHECK(has_one_encoding<Seen>(arbitrary_seen, decode_seen)); }
+TEST_CASE("what was seen has one encoding") {
+  CHECK(has_one_encoding<Seen>(arbitrary_seen, [](BytesView bytes) { return decode_seen(bytes); }));
+}
 
-TEST_CASE("an object has one encoding") { CHECK(has_one_encoding<Object>(arbitrary_object, decode_object)); }
+TEST_CASE("an object has one encoding") {
+  CHECK(has_one_encoding<Object>(arbitrary_object, [](BytesView bytes) { return decode_object(bytes); }));
+}
 
 TEST_CASE("a partition's state has one encoding") {
-  CHECK(has_one_encoding<PartitionState>(arbitrary_state, decode_partition_state));
+  CHECK(has_one_encoding<PartitionState>(arbitrary_state, [](BytesView bytes) { return decode_partition_state(bytes); }));
 }
 
 TEST_CASE("equal states are equal bytes, in whatever order they came about") {

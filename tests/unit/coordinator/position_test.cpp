@@ -25,7 +25,7 @@ TEST_CASE("a position remembers a delivered write whose dot looks like a referen
   position.advance({}, seen);
   ByteWriter out(64);
   write_position(out, position);
-  CHECK(read_position(std::move(out).take()).value().known.contains(second));
+  CHECK(read_position(std::move(out).take(), {}).value().known.contains(second));
 }
 
 TEST_CASE("a pass covers only the dots that each of its pages has delivered") {

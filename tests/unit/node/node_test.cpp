@@ -53,6 +53,7 @@ struct Driven {
     if (answer && std::holds_alternative<storage::CountHints>(command)) return storage::CountHintsAnswer{};
     if (answer && std::holds_alternative<storage::BuildTree>(command)) return storage::BuildTreeAnswer{true};
     if (answer && std::holds_alternative<storage::ListPartitions>(command)) return storage::ListPartitionsAnswer{};
+    if (answer && std::holds_alternative<storage::Rebase>(command)) return storage::RebaseAnswer{};
     return answer;
   }
   void pass(Duration time) {
