@@ -30,6 +30,11 @@ set_target_properties(starling PROPERTIES
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 target_compile_features(starling INTERFACE cxx_std_20)
 target_compile_definitions(starling PRIVATE MSGPACK_NO_BOOST)
+include(CheckCXXSymbolExists)
+check_cxx_symbol_exists(pthread_cond_clockwait pthread.h STARLING_HAS_CLOCKWAIT)
+if(STARLING_HAS_CLOCKWAIT)  # see meson.build
+  target_compile_definitions(starling PRIVATE _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1)
+endif()
 target_compile_options(starling PRIVATE -w)
 target_include_directories(starling SYSTEM PUBLIC include)
 target_include_directories(starling PRIVATE src ${STARLING_MSGPACK_CXX_INCLUDE} ${STARLING_XXHASH_INCLUDE})

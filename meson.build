@@ -17,6 +17,10 @@ if cpp.version().version_compare('<' + compiler_minimum)
 endif
 # Meson 1.0 does not know the name c++23; both compilers do.
 add_project_arguments('-std=c++23', '-DMSGPACK_NO_BOOST', language: 'cpp')
+# A libstdc++ that was built for an old glibc, like that of conda-forge, would time its waits by the wall clock.
+if cpp.has_function('pthread_cond_clockwait')
+  add_project_arguments('-D_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1', language: 'cpp')
+endif
 # Clang would take Debian's standard library, which is older.
 if cpp.get_id() == 'clang'
   libgcc = run_command('g++', '-print-libgcc-file-name', check: true).stdout().strip()

@@ -21,4 +21,5 @@ test('clang-tidy', newer, args: [meson.project_source_root(), 'clang-tidy', meso
 # These examine the built programs, which the suite `lint` does not wait for.
 test('nobody but the simulator has planted bugs', find_program('planted.py'),
   args: [meson.project_build_root(), kvnode, kvcli, kvbench, kvcheck, kvsim], suite: 'system')
+test('no wait follows the wall clock', find_program('monotonic_waits'), args: [kvnode, kvcli], suite: 'system')
 test('man pages', find_program('man_pages'), args: pages, suite: 'system')
