@@ -114,7 +114,7 @@ PartitionBackup::Block PartitionBackup::finish_partition(Block block) {
   done_ = !search_ || search_->batch().empty();
   if (!done_) return with_index_part(std::move(block));
   index_.sort();
-  block.push_back(index_record(search_ ? search_->take_index() : std::move(index_)));
+  block.push_back(index_record(search_ ? search_->take_index() : std::exchange(index_, {})));
   return block;
 }
 
