@@ -182,7 +182,6 @@ void Entry::adapt_limit(const Admitted& ended, bool has_succeeded, Instant now) 
   Lane& lane = lane_of(ended.kind);
   const Duration latency = now - ended.began;
   lane.worst_latency = std::max(lane.worst_latency, latency);
-  lane.has_progressed = true;
   // The common case: the limit is not in use, and there is no queue.
   if (std::max(latency, lane.mean_latency) < delay_target / 4 && 2 * ended.load <= lane.limit) return;
   const Duration delay = queue_of(ended.kind, now).delay;
@@ -223,7 +222,6 @@ std::uint64_t Entry::increment_of(const Lane& lane) const {
 
 /// A limit grows as requests end. That is too slow where they wait for a long round trip, or for a replica that hangs.
 void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) const {
-  const bool has_progressed = std::exchange(lane.has_progressed, false);
   if (std::max(delay, queues_.of_writes.delay) >= delay_target / 4) {
     lane.held_since = now;
     return;
@@ -232,7 +230,8 @@ void Entry::grow_if_nothing_is_short(Lane& lane, Duration delay, Instant now) co
       now >= lane.held_since + 4 * delay_target && lane.mean_latency < 3 * queues_.round_trip + delay_target;
   // A queue shows only a round trip later.
   if (is_needless) lane.limit += lane.limit / static_cast<std::uint64_t>(8 + queues_.round_trip / Control::tick_period);
-  if (!has_progressed) lane.limit += increment_min / 2;
+  // Slow requests leave a resource idle between their steps, so only a longer pause than usual counts.
+  if (now >= lane.progressed_at + std::max(lane.mean_latency, Control::tick_period)) lane.limit += increment_min / 2;
 }
 
 /// A link that has gone silent looks like a queue until its peer counts as hung. But a queue moves. If no request ends

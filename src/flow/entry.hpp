@@ -56,7 +56,6 @@ class Entry {
     Duration worst_latency{};  ///< a decaying maximum
     Instant held_since;        ///< since then, requests have waited although no resource has a queue
     Instant progressed_at;     ///< when the last request ended, or the lane was idle
-    bool has_progressed{};     ///< since the last tick
   };
   /// A request in progress.
   struct Admitted {
