@@ -139,6 +139,8 @@ bool LinkRun::resume() {
   if (homes_.promotions().empty()) return true;
   SiteIndex home = random_.below(setting_.sites);
   return insist("link promote", [&](const auto& done) {
+    // An order to suspend that was in doubt may have taken effect since.
+    if (const Result<> restored = restore_links(); !restored) return done(restored);
     if (!setting_.is_mesh()) home = (home + 1) % setting_.sites;  // it may have no link from the present home
     homes_.promote(home, false, done);
   });

@@ -224,6 +224,10 @@ test('a relayed delete that is reaped at once reaches the sink', kvsim, args: ['
 test('a linked site recovers once its lost member is removed', kvsim, args: ['--sites', '--seed', '1799300003065'],
   suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
+# A suspension is in doubt, and takes effect with the next change of the ring.
+test('an operator resumes a link that is suspended late', kvsim, args: ['--sites', '--seed', '3170000548'],
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
+
 # A disk fails for 55 ms during a read-ahead, whose rows are needed five seconds later.
 test('an old read error stops no node', kvsim, args: ['--sites', '--data-model', '--seed', '6104200000138'],
   suite: ['scenarios', 'deep', 'sites'], timeout: 300)

@@ -59,7 +59,8 @@ void Orchestrator::step_at(HostIndex host) {
   for (const HostIndex one : wanted_) request.nodes.push_back({world_.host(one).config().name, {}});
   administer(world_.host(host), "cluster.reconcile", std::move(request),
              [this, host, asked = generation_](const std::optional<Results>& results) {
-               if (results && asked == generation_) on_reply(host, std::get<port::ReconcileReply>(results->outcome));
+               const auto* reply = results ? std::get_if<port::ReconcileReply>(&results->outcome) : nullptr;
+               if (reply != nullptr && asked == generation_) on_reply(host, *reply);  // a stopping node refuses
              });
 }
 
