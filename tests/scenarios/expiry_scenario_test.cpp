@@ -26,7 +26,7 @@ std::string clock_problems(ExpiryScene& scene, HostIndex host) {
 TEST_CASE("the histories of the planted expiry and overwrite bugs keep every promise") {
   for (const auto live :
        {sweep_reads_expired_manifest, rewound_session, expiry_after_clean_stop, first_replica_missed_touch,
-        touch_slower_than_sweep, overwrite_after_clocks_go_back, overwrites_of_400_clients, overwrite_at_frozen_node,
+        touch_slower_than_sweep, overwrite_after_clocks_go_back, overwrites_of_many_clients, overwrite_at_frozen_node,
         winner_expires_before_loser, delete_beside_overwrite})
     for (const Violation& violation : live()) FAIL_CHECK(violation.what);
 }

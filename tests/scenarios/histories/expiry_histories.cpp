@@ -89,15 +89,15 @@ std::vector<Violation> overwrite_after_clocks_go_back() {
   return scene.demand("overwrite", 2, {"new"});
 }
 
-std::vector<Violation> overwrites_of_400_clients() {
+std::vector<Violation> overwrites_of_many_clients() {
   ExpiryScene scene(5);
   std::size_t done = 0;
-  for (std::size_t client = 0; client < 400; ++client)
+  for (std::size_t client = 0; client < 1000; ++client)
     scene.world.host(client % 5)
         .ask(port::PutRequest{.key = scene.key, .value = std::to_string(client), .replace = true},
              [&](const auto& reply) { done += std::holds_alternative<port::PutReply>(*reply); });
   scene.world.run_for(3s);
-  if (done < 400) return {{"availability", fmt::format("only {} of 400 overwrites succeed", done)}};
+  if (done < 1000) return {{"availability", fmt::format("only {} of 1,000 overwrites succeed", done)}};
   REQUIRE(scene.values(0).size() == 1);
   return scene.demand("overwrite", 4, scene.values(0));
 }

@@ -48,7 +48,7 @@ constexpr std::array all = std::to_array<PlantedHistory>({
     {Bug::late_touch_confirmed, "expiry", "a touch commits after the sweep", touch_slower_than_sweep},
     {Bug::overwrite_by_clock, "overwrite", "the clocks go back between two overwrites",
      overwrite_after_clocks_go_back},
-    {Bug::overwrite_keeps_unread, "availability", "400 clients overwrite one key at once", overwrites_of_400_clients},
+    {Bug::overwrite_keeps_unread, "availability", "many clients overwrite one key at once", overwrites_of_many_clients},
     {Bug::late_overwrite_applied, "overwrite", "a frozen node wakes with an old attempt", overwrite_at_frozen_node},
     {Bug::loser_uncovered, "overwrite", "the winner of two overwrites expires", winner_expires_before_loser},
     {Bug::delete_beats_overwrite, "overwrite", "a delete has not seen the last overwrite", delete_beside_overwrite},

@@ -57,7 +57,7 @@ std::vector<Violation> expiry_after_clean_stop();
 std::vector<Violation> first_replica_missed_touch();
 std::vector<Violation> touch_slower_than_sweep();
 std::vector<Violation> overwrite_after_clocks_go_back();
-std::vector<Violation> overwrites_of_400_clients();
+std::vector<Violation> overwrites_of_many_clients();
 std::vector<Violation> overwrite_at_frozen_node();
 std::vector<Violation> winner_expires_before_loser();
 std::vector<Violation> delete_beside_overwrite();

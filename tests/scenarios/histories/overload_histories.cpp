@@ -113,8 +113,11 @@ std::vector<Violation> large_atomic_replies() {
   narrowed.load.offer(3000, 3s);
   narrowed.limit_links(160'000);
   narrowed.load.offer(3000, 1s);
-  const Duration backlog = narrowed.world.network().links().busy_until(0, 1) - narrowed.world.now();
-  if (backlog > 2s) verdict.report("bounded queues", 0, fmt::format("a link is {} ms behind", backlog / 1ms));
+  for (const HostIndex from : {0U, 1U, 2U})
+    for (const HostIndex to : {0U, 1U, 2U})
+      if (const Instant busy_until = narrowed.world.network().links().busy_until(from, to);
+          busy_until > narrowed.world.now() + 2s)
+        verdict.report("bounded queues", 0, fmt::format("the link from n{} to n{} is 2 s behind", from, to));
   return verdict.take();
 }
 
