@@ -75,10 +75,13 @@ struct Overloaded {
                                             capacity * seconds, timed_out, failed_later);
     if (done < capacity * seconds / 2 || failed_later != 0) verdict.report("goodput", 0, outcome);
     if (timed_out > done / successes_per_timeout) verdict.report("refusals", 0, outcome);
+    successes = done;
+    timeouts = timed_out;
   }
 
   World world;
   OpenLoad load;
+  std::uint64_t successes{}, timeouts{};  ///< of the last check
 };
 
 std::vector<Violation> hot_atomic_keys() {
@@ -91,11 +94,23 @@ std::vector<Violation> hot_atomic_keys() {
 
 std::vector<Violation> large_values_on_slow_disks() {
   Verdict verdict;
-  for (const auto& [seed, atomic] : {std::pair(1U, false), {1U, true}, {4U, false}, {4U, true}}) {
-    Overloaded cluster({.value_bytes = 125'000, .atomic = atomic}, EngineKind::log, seed);
-    cluster.load.config().timeout = (1500ms + transfer_time(125'000)) * 9 / 10;  // the libraries' default
-    cluster.limit_disks(500'000);
-    cluster.check_with_capacity(4, verdict);
+  for (const bool atomic : {false, true}) {
+    // One run has only 32 requests that can succeed, so the runs are judged together.
+    constexpr std::uint64_t runs = 30;
+    std::uint64_t successes = 0, timeouts = 0;
+    for (std::uint64_t seed = 1; seed <= runs; ++seed) {
+      Overloaded cluster({.value_bytes = 125'000, .atomic = atomic}, EngineKind::log, seed);
+      cluster.load.config().timeout = (1500ms + transfer_time(125'000)) * 9 / 10;  // the libraries' default
+      cluster.limit_disks(500'000);
+      Verdict alone;
+      cluster.check_with_capacity(4, alone);
+      for (const Violation& violation : alone.take())
+        if (violation.rule == "goodput") verdict.report("goodput", 0, violation.what);
+      successes += cluster.successes;
+      timeouts += cluster.timeouts;
+    }
+    if (timeouts > successes / 4)
+      verdict.report("refusals", 0, fmt::format("{} succeed, and {} time out", successes, timeouts));
   }
   return verdict.take();
 }

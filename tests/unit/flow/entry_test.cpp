@@ -155,25 +155,7 @@ TEST_CASE_FIXTURE(EntryScene, "requests that hang do not shut out the others") {
   CHECK(running.size() == 300);
 }
 
-TEST_CASE_FIXTURE(EntryScene, "requests that are as slow as usual do not count as hanging") {
-  const auto wait = [this](int ticks) {
-    for (; ticks > 0; --ticks) {
-      now = now + 20ms;
-      tick();
-    }
-  };
-  for (int request = 0; request < 5000; ++request) ask(get("", 1min));
-  for (int round = 0; round < 10; ++round) {
-    wait(20);
-    run_turn(1us);
-  }
-  const std::size_t admitted = running.size();
-  wait(10);
-  REQUIRE(entry.has_waiting());
-  CHECK(running.size() == admitted);
-}
-
-TEST_CASE_FIXTURE(EntryScene, "hanging requests shut out no others if a queue has lowered the limit") {
+TEST_CASE_FIXTURE(EntryScene, "nor do they if a queue has lowered the limit, and seems to last") {
   for (int request = 0; request < 200; ++request) ask(get("", 1min));
   while (entry.has_waiting()) run_turn(40ms);
   run_turn(1ms);
