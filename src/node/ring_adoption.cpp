@@ -45,6 +45,7 @@ void adopt_placement(Cluster& cluster, const ring::Ring& before, Instant now, po
   cluster.transfer.on_ring(cluster.view(now), out);
   cluster.repair.on_ring(cluster.view(now), out);
   cluster.handoff.on_ring(cluster.view(now), out);
+  cluster.baseline_exchange.on_ring(cluster.view(now), out);
   if (const auto& lacking = cluster.recovering.partitions(); !lacking.empty())  // others are asked now
     cluster.repair.repair_now({lacking.begin(), lacking.end()}, cluster.view(now), out);
   if (is_new_lineage(before, ring)) {

@@ -58,6 +58,11 @@ void BaselineExchange::poll(const port::View& view, port::Outbox& out) {
   advance(view, out);
 }
 
+void BaselineExchange::on_ring(const port::View& view, port::Outbox& out) {
+  rebase_due_ = view.now;
+  advance(view, out);
+}
+
 void BaselineExchange::on_connected(NodeId peer, const port::View& view, port::Outbox& out) {
   if (view.ring.policy().allows(ring::Feature::baselines)) tell(peer, true, out);
 }

@@ -32,6 +32,8 @@ class BaselineExchange {
 
   /// Call it at the start, and then about once a second.
   void poll(const port::View& view, port::Outbox& out);
+  /// A change of members adds actors, and the rows that move next should not have to list them.
+  void on_ring(const port::View& view, port::Outbox& out);
   void on_connected(NodeId peer, const port::View& view, port::Outbox& out);
   void on_peer_lost(NodeId peer);
   void on_message(NodeId from, const wire::BaselinesHeld& held, const port::View& view, port::Outbox& out);
