@@ -5,6 +5,7 @@
 
 #include "backup/client_cluster.hpp"
 #include "backup/core/partition_backup.hpp"
+#include "backup/core/shared_contexts.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
 #include "format/item.hpp"
@@ -202,11 +203,13 @@ bool needs_receipts_format(const Record& record) {
   return saved && (!saved->receipts.empty() || saved->type != ValueType::string);
 }
 
-/// Raises the format before the first item is saved. Older programs would skip items, even when they resume a backup.
-Outcome<> mark_collections(const PartitionBackup::Block& block, const std::string& directory, Metadata& metadata) {
-  if (metadata.collections || std::ranges::none_of(block, is_item)) return {};
-  metadata.collections = true;
-  metadata.format = std::max(metadata.format, receipts_format);
+/// Raises the format before a block is saved that older programs would misread, even when they resume a backup.
+Outcome<> raise_format(const PartitionBackup::Block& block, const std::string& directory, Metadata& metadata) {
+  const bool has_first_item = !metadata.collections && std::ranges::any_of(block, is_item);
+  const bool shares_first = metadata.format < shared_contexts_format && has_long_contexts(block);
+  if (!has_first_item && !shares_first) return {};
+  metadata.collections |= has_first_item;
+  metadata.format = std::max(metadata.format, shares_first ? shared_contexts_format : receipts_format);
   return save_metadata(directory, metadata);
 }
 
@@ -253,7 +256,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
       CheckedFile file(observer, options, metadata, partition);
       auto saved = copy_blocks(*fetching, options.rate, [&](PartitionBackup::Block& block) {
         progress.add(partition, block);
-        if (auto marked = mark_collections(block, options.directory, metadata); !marked) return marked;
+        if (auto raised = raise_format(block, options.directory, metadata); !raised) return raised;
         const auto atomic = single_pass ? extract_atomic_keys(block, environment) : PartitionBackup::Block();
         const auto written = file.write(block);
         return written && !lists_atomic_keys ? write_atomic(atomic) : written;

@@ -246,7 +246,7 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (reader.has_compressed() || !uncompressed_buckets(metadata->buckets).empty())
     metadata->format = std::max(metadata->format, receipts_format);
   for (const auto& [name, defaults] : metadata->buckets)
-    if (defaults.atomic_items == true) metadata->format = atomic_items_format;
+    if (defaults.atomic_items == true) metadata->format = std::max(metadata->format, atomic_items_format);
   if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
   if (reader.damaged())
     return local_error(

@@ -108,9 +108,9 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   try {
     const auto json = nlohmann::ordered_json::parse(file);
     const int format = json.at("starling_backup");
-    if (format < 1 || format > atomic_items_format)
+    if (format < 1 || format > shared_contexts_format)
       return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
-                                     format, atomic_items_format));
+                                     format, shared_contexts_format));
     Metadata metadata{.format = format,
                       .cluster = json.at("cluster"),
                       .epoch = json.at("epoch"),
@@ -126,7 +126,7 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .r_needed = json.value("r_needed", 0U),
                       .version_lead = std::chrono::milliseconds(json.value("version_lead_ms", std::int64_t{0}))};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
-    if (metadata.encrypted() || (format == atomic_items_format && json.contains("encrypted_to")))
+    if (metadata.encrypted() || (format >= atomic_items_format && json.contains("encrypted_to")))
       metadata.recipients = json.at("encrypted_to").get<security::Fingerprints>();
     if (metadata.encrypted() && metadata.recipients.empty()) return usage_error(path + " is damaged: it names no key");
     if (format == incremental_format || json.contains("base")) {

@@ -29,6 +29,8 @@ inline constexpr int incremental_format = 5;
 inline constexpr int encrypted_format = 6;
 /// Marks a backup with atomic items, which may also be incremental or encrypted.
 inline constexpr int atomic_items_format = 7;
+/// Likewise marks a backup with blocks of core/shared_contexts.hpp.
+inline constexpr int shared_contexts_format = 8;
 
 struct Counts {
   std::uint64_t keys{};  ///< plain keys with a value

@@ -4,6 +4,7 @@
 
 #include <fstream>
 
+#include "backup/core/shared_contexts.hpp"
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
 #include "format/key.hpp"
@@ -99,7 +100,8 @@ Outcome<> PartitionWriter::write(const std::vector<Record>& records) {
   }
   const bool part = !rest.empty() && is_index_part(rest.back());
   const bool last = !rest.empty() && is_index(rest.back()) && (blocks_.encrypts() || !parts_.empty());
-  blocks_.write(encode_block(rest.first(rest.size() - (part || last ? 1 : 0))));
+  const std::span<const Record> keys = rest.first(rest.size() - (part || last ? 1 : 0));
+  blocks_.write(has_long_contexts(keys) ? encode_block(share_contexts(keys)) : encode_block(keys));
   if (part) write_index_part(rest.back());
   if (last) write_index(rest.back());
   return blocks_.file().flush();
@@ -141,12 +143,14 @@ Outcome<std::uint64_t> read_partition(const std::filesystem::path& directory, co
   const std::string path = partition_path(directory, partition);
   bool valid = true;
   const auto size = read_block_file(path, metadata, [&](const BlockReader::Block& block, std::uint64_t offset) {
+    SharedContexts contexts;
     for (ByteReader in(block.content); !in.finished();) {
       const std::size_t before = in.rest().size();
-      const Record record = decode_record(in);
+      Record record = decode_record(in);
       Location location{partition, offset, before - in.rest().size()};
       offset += location.bytes;
-      valid = !in.failed();
+      valid = !in.failed() && contexts.expand(record);
+      if (valid && contexts.take(record)) continue;
       if (valid && metadata.encrypted() && ring::classify(record.key) == ring::KeyKind::chunk) {
         valid = location.bytes == block.content.size();
         location.bytes = block.stored_bytes;
