@@ -40,16 +40,20 @@ Failovers with_failover(const Sites& sites, const Homes& next, const Failover& h
   // The time of the last of several failovers says nothing about the first.
   const std::uint64_t crossed_ms = count > 1 ? 0 : heard.crossed_ms;
   bool is_failover = false;
-  const auto of_bucket = [&](const Failover& last, const Home& from, const Home& to) {
+  const auto of_bucket = [&](const BucketFailovers& known, const Home& from, const Home& to) {
     const bool is_deposed = from.is_open_at(self) && to.site != self;  // it had not stopped writing
-    if (!is_deposed && (count == 0 || from == to)) return last;
+    if (!is_deposed && (count == 0 || from == to)) return known;
     is_failover = true;
-    return Failover{crossed_ms, heard.noticed_ms, is_deposed ? std::max(heard.crossed_ms, last.crossed_ms) : 0};
+    BucketFailovers after = to.site == self ? BucketFailovers() : known;
+    after.last = {crossed_ms, heard.noticed_ms};
+    if (!is_deposed) return after;
+    return BucketFailovers{after.last, after.last, std::max(heard.crossed_ms, known.last.crossed_ms),
+                           from.failovers * lead_per_failover_ms};
   };
   Failovers after{crossed_ms, of_bucket(before.others, sites.homes.others, next.others)};
   for (const Homes* homes : {&sites.homes, &next})
     for (const auto& [bucket, home] : homes->buckets)
-      if (const Failover one = of_bucket(before.of(bucket), sites.homes.of(bucket), next.of(bucket));
+      if (const BucketFailovers one = of_bucket(before.of(bucket), sites.homes.of(bucket), next.of(bucket));
           one != after.others)
         after.buckets[hash64(bucket)] = one;
   return is_failover ? after : before;
@@ -206,7 +210,7 @@ std::string Sites::name_of(ClusterId cluster) const {
   return to_hex(cluster.value);
 }
 
-const Failover& Failovers::of(BytesView bucket) const {
+const BucketFailovers& Failovers::of(BytesView bucket) const {
   const auto found = buckets.find(hash64(bucket));
   return found == buckets.end() ? others : found->second;
 }

@@ -48,25 +48,34 @@ struct Consumer {
   friend bool operator==(const Consumer&, const Consumer&) = default;
 };
 
-/// The last forced promotion of a bucket that has reached this site. The atomic writes that the site took or copied
-/// between the two times may be missing at the new home.
+/// A forced promotion that has reached this site. The atomic writes that the site took or copied between the two times
+/// may be missing at the new home.
 struct Failover {
   std::uint64_t crossed_ms{};  ///< the new home had all earlier writes of the former one; 0: unknown
   std::uint64_t noticed_ms{};  ///< this site had heard of it by then; 0 at the new home
-  /// If this site has lost a home by it: the site has had every key that the new home has from before this time.
-  std::uint64_t held_ms{};
 
+  bool may_discard(std::uint64_t written_ms) const { return written_ms > crossed_ms && written_ms <= noticed_ms; }
   friend bool operator==(const Failover&, const Failover&) = default;
 };
 
-/// The Failover of every bucket.
+/// The failovers of one bucket. The site may hear of further ones before it has compared its own writes.
+struct BucketFailovers {
+  Failover last{};
+  Failover deposing{};      ///< the last one that took the home from this site
+  std::uint64_t held_ms{};  ///< the site has had every key that the new home has from before this time
+  std::uint64_t lead_ms{};  ///< of its versions over the clock, until then
+
+  friend bool operator==(const BucketFailovers&, const BucketFailovers&) = default;
+};
+
+/// The failovers of every bucket.
 struct Failovers {
   std::uint64_t last_crossed_ms{};  ///< of the last one of any bucket; other sites are told this
-  Failover others{};                ///< of the buckets without an entry
+  BucketFailovers others{};         ///< of the buckets without an entry
   /// By hash64() of the name, so that a failover does not need much space in the policy. None equals `others`.
-  std::map<std::uint64_t, Failover> buckets{};
+  std::map<std::uint64_t, BucketFailovers> buckets{};
 
-  const Failover& of(BytesView bucket) const;
+  const BucketFailovers& of(BytesView bucket) const;
   friend bool operator==(const Failovers&, const Failovers&) = default;
 };
 
@@ -120,7 +129,7 @@ struct SitesChange {
   std::vector<std::string> members{};
   std::string user{};
   HomesChange homes{};
-  std::optional<Failover> failover{};  ///< without `held_ms`
+  std::optional<Failover> failover{};
 };
 
 /// Returns the changed sites of the cluster `self`. It becomes the home of all buckets when its last other site is

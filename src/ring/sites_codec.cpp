@@ -32,8 +32,10 @@ std::uint8_t read_entry_head(ByteReader& in, auto& entry, std::uint8_t more_flag
 }
 
 void write_failovers(ByteWriter& out, const Failovers& all) {
-  const auto write = [&](const Failover& one) {
-    for (const std::uint64_t time_ms : {one.crossed_ms, one.noticed_ms, one.held_ms}) out.varint(time_ms);
+  const auto write = [&](const BucketFailovers& one) {
+    for (const std::uint64_t ms : {one.last.crossed_ms, one.last.noticed_ms, one.deposing.crossed_ms,
+                                   one.deposing.noticed_ms, one.held_ms, one.lead_ms})
+      out.varint(ms);
   };
   out.varint(all.last_crossed_ms);
   write(all.others);
@@ -44,7 +46,9 @@ void write_failovers(ByteWriter& out, const Failovers& all) {
 }
 
 Failovers read_failovers(ByteReader& in) {
-  const auto read = [&] { return Failover{in.varint(), in.varint(), in.varint()}; };
+  const auto read = [&] {
+    return BucketFailovers{{in.varint(), in.varint()}, {in.varint(), in.varint()}, in.varint(), in.varint()};
+  };
   Failovers all{in.varint(), read()};
   while (!in.finished() && !in.failed()) {
     const std::uint64_t bucket = in.fixed64();

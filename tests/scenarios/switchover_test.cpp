@@ -9,6 +9,8 @@ namespace starling::sim {
 namespace {
 
 struct Switchover : HomesScene {
+  using HomesScene::HomesScene;
+
   void jump(SiteIndex at, std::chrono::milliseconds by) {
     for (HostIndex host = 0; host < 3; ++host) world(at).host(host).clock().jump(by);
     run_for(10s);
@@ -250,6 +252,31 @@ TEST_CASE_FIXTURE(Switchover, "so is a delete, although the failover is repeated
   run_for(20s);
   wait_all();
   CHECK(discarded(0) == "b/deleted= ");
+}
+
+TEST_CASE("and so are all three, although the home has moved on to a third site") {
+  for (const bool is_forced : {false, true}) {
+    CAPTURE(is_forced);
+    Switchover scene(3);
+    for (const char* name : {"changed", "deleted"}) scene.write(0, scene.key(name), "before");
+    for (const Route route : {Route{0, 1}, Route{0, 2}, Route{1, 2}, Route{2, 1}})
+      REQUIRE((scene.link(route) && scene.wait(route)));
+    scene.run_for(10s);
+    scene.isolate(0);
+    for (const char* name : {"changed", "created"}) scene.write(0, scene.key(name), "lost");
+    scene.erase(0, scene.key("deleted"));
+    scene.run_for(12s);
+    scene.succeeded(scene.promote(1, {.all = true, .force = true}));
+    scene.write(1, scene.key("theirs"), "after");
+    scene.mend_all();
+    scene.run_for(15s);
+    if (is_forced) scene.isolate(1);
+    scene.succeeded(scene.promote(2, {.all = true, .force = is_forced}));
+    scene.mend_all();
+    scene.run_for(15s);
+    REQUIRE((scene.link({2, 0}) && scene.wait({2, 0})));
+    CHECK(scene.discarded(0) == "b/changed=lost b/created=lost b/deleted= ");
+  }
 }
 
 TEST_CASE_FIXTURE(Switchover, "so are those that the copies lose to a home that was rolled back") {

@@ -24,18 +24,26 @@ std::optional<std::uint64_t> last_write_in(BytesView receipts) {
   return decoded ? std::optional(decoded->last_write_ms()) : std::nullopt;
 }
 
+/// Returns whether the copy's version dates from when this site was the home. Its receipts may not show that, because
+/// each site on its way adds one. Versions that follow a failover are a whole lead higher.
+bool is_from_own_term(const wire::AtomicOperation& copy, const ring::BucketFailovers& failovers) {
+  const std::uint64_t bound_ms = failovers.held_ms + failovers.lead_ms + ring::lead_per_failover_ms / 2;
+  return failovers.held_ms != 0 && copy.version_min < wire::atomic_version_at(bound_ms);
+}
+
 /// `own` is unset if the key is absent here. A write near the bounds may have crossed, and is kept all the same.
 bool is_discarded(const std::optional<format::SavedRegister>& own, const wire::AtomicOperation& copy,
-                  const Suspicion& suspicion, const ring::Failover& failover) {
+                  const Suspicion& suspicion, const ring::BucketFailovers& failovers) {
   if (!own) {
     // This site once had a value that is so old, so it has deleted it since.
-    const std::uint64_t had_ms = std::max(failover.held_ms, suspicion.follows_loss ? suspicion.copied_ms : 0);
-    return !copy.removes() && last_write_in(copy.receipts).value_or(UINT64_MAX) < had_ms;
+    const std::uint64_t had_ms = std::max(failovers.held_ms, suspicion.follows_loss ? suspicion.copied_ms : 0);
+    return !copy.removes() &&
+           (last_write_in(copy.receipts).value_or(UINT64_MAX) < had_ms || is_from_own_term(copy, failovers));
   }
   if (own->version == copy.version_min && own->value == copy.value) return false;
   if (suspicion.follows_loss && copy.version_min < own->version) return true;
-  const std::uint64_t written_ms = last_write_in(own->receipts).value_or(failover.noticed_ms);
-  return written_ms > failover.crossed_ms && written_ms <= failover.noticed_ms;
+  const std::uint64_t written_ms = last_write_in(own->receipts).value_or(failovers.last.noticed_ms);
+  return failovers.last.may_discard(written_ms) || failovers.deposing.may_discard(written_ms);
 }
 
 /// Returns "BUCKET/KEY@VERSION". An item has its collection before its sort key, and a delete has no version.
@@ -82,19 +90,19 @@ void find_after(Runner& runner, Bytes cursor, const Callback<bool>& then) {
 
 void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest> copy, Suspicion suspicion,
                        Callback<bool> then) {
-  const ring::Failover failover = runner.ring().policy().sites.failovers.of(copy->key.bucket());
-  if (failover.noticed_ms == 0 && !suspicion.follows_loss) return then(false);
+  const ring::BucketFailovers failovers = runner.ring().policy().sites.failovers.of(copy->key.bucket());
+  if (failovers.last.noticed_ms == 0 && !suspicion.follows_loss) return then(false);
   const Token token = copy->key.token;
   const port::BackupScanRequest scan{
       .partition = runner.ring().partition_of(token), .r = majority, .ranges = {{token, token}}};
-  runner.request<port::BackupReply>(scan, [&runner, copy = std::move(copy), suspicion, failover,
+  runner.request<port::BackupReply>(scan, [&runner, copy = std::move(copy), suspicion, failovers,
                                            then = std::move(then)](const Result<port::BackupReply>& page) {
     if (!page) return then(std::unexpected(page.error()));
     const auto item = std::ranges::find(page->items, copy->key.bytes, &port::BackupReply::Item::key);
     const bool is_stored = item != page->items.end() && item->live > 0 && !item->states.empty();
     const auto own = is_stored ? format::decode_saved_register(item->states.front()) : std::nullopt;
     const bool has_expired = runner.view().time.has_passed(own ? own->expires : copy->operation.expires);
-    if (has_expired || !is_discarded(own, copy->operation, suspicion, failover)) return then(false);
+    if (has_expired || !is_discarded(own, copy->operation, suspicion, failovers)) return then(false);
     keep(runner, copy->key, own, then);
   });
 }
