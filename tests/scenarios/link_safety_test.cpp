@@ -337,6 +337,33 @@ TEST_CASE("so does every site that the touch does not reach directly, and other 
   }
 }
 
+TEST_CASE("a link from one standby does not bring its expiries to another that has extended the values") {
+  for (const bool is_cut : {false, true}) {
+    CAPTURE(is_cut);
+    SafetyScene scene(3);
+    for (const Route route : {Route{0, 1}, Route{0, 2}}) REQUIRE(scene.link(route));
+    scene.begin_session(0);
+    scene.run_for(10s);
+    if (is_cut) scene.isolate(1);
+    scene.extend_session(1);
+    scene.run_for(3min);
+    REQUIRE_FALSE(scene.is_stored(2, 0));
+    CHECK(scene.add({2, 0}).contains(is_cut ? "would delete 1" : "has extended values"));
+    scene.mend_all();
+    scene.run_for(30s);
+    CHECK(scene.held(1, 1) == 1);
+  }
+}
+
+TEST_CASE("a resume in a cycle says that it has not compared the sites") {
+  SafetyScene scene(3);
+  for (const Route route : {Route{0, 1}, Route{1, 2}, Route{2, 0}}) REQUIRE(scene.link(route));
+  scene.change(0, Change::pause, 1);
+  const std::string consumer = scene.world(0).host(0).policy()->sites.consumers.at(0).name;
+  const auto resumed = scene.request<port::PolicyReply>(0, port::LinkResumeRequest{.name = consumer});
+  CHECK(resumed.value().warnings.at(0).contains("could not be compared"));
+}
+
 TEST_CASE("the last site of a chain keeps a session that the first has extended during a cut") {
   for (const SiteIndex writer : {0, 1}) {
     CAPTURE(writer);

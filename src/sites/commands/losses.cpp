@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -19,6 +20,7 @@ namespace {
 
 /// Lets a write that is crossing just now reach a majority.
 constexpr Duration recheck_delay = 500ms;
+constexpr Duration report_age_max = 5s;
 /// A term above this one is the time of a forced promotion.
 constexpr std::uint64_t counted_term_max = std::uint64_t{1} << 40;
 
@@ -35,8 +37,9 @@ struct Loss {
   ClusterId site;
   std::vector<wire::PartitionDots> own_seen;
   std::vector<wire::PartitionDots> seen_by_other;
-  std::vector<ClusterId> exposed{};  ///< see exposed_consumers()
-  std::uint64_t keys{};              ///< that it has
+  std::vector<ClusterId> exposed{};    ///< see exposed_consumers()
+  std::set<std::size_t> unreported{};  ///< the partitions whose expired values one of those may have extended
+  std::uint64_t keys{};                ///< that it has
   std::uint64_t deleted{};
   std::uint64_t replaced{};
   std::uint64_t own{};  ///< of both, the keys with a value of its own clients, or those of `exposed`
@@ -53,7 +56,8 @@ struct Loss {
       };
       const bool was_replaced =
           seen_by_other[partition].seen.contains(dot_of(write)) && std::ranges::none_of(other.writes, is_same);
-      if (is_visible(write) && (was_replaced || std::ranges::any_of(other.writes, wins)))
+      if (is_visible(write) ? was_replaced || std::ranges::any_of(other.writes, wins)
+                            : was_replaced && unreported.contains(partition))
         writers.push_back(write.actor);
     }
     return writers;
@@ -67,7 +71,7 @@ struct Loss {
     const auto is_own = [&](ActorId actor) {
       const auto has_named = [&](const ring::Link& link) { return causal::is_of_site(actor, link.cluster); };
       const auto is_writer = std::bind_front(causal::is_of_site, actor);
-      return is_writer(site) || std::ranges::any_of(exposed, is_writer) ||
+      return is_writer(site) || std::ranges::any_of(exposed, is_writer) || !has_value(held) ||
              (ring.policy().sites.homes.others.site == site && !causal::is_of_site(actor, other_site) &&
               std::ranges::none_of(ring.policy().sites.links, has_named));
     };
@@ -129,17 +133,50 @@ bool shares_unseen_writes(const ring::Consumer& consumer, const Loss& here, cons
   return false;
 }
 
+/// Returns whether this site keeps expired values because the consumer, or a site behind it, has extended them.
+bool has_extended(const ring::Consumer& consumer, const Loss& here, const port::SiteProgress& progress) {
+  const auto names_any = [](const wire::Extensions& some) {
+    return !some.values.empty() || some.written_ms != 0 || !some.dots.empty() || some.own_values;
+  };
+  return std::ranges::any_of(here.seen_by_other, [&](const wire::PartitionDots& theirs) {
+    const wire::Confirmation* confirmed = progress.confirmation(consumer.name, theirs.partition);
+    return !theirs.seen.empty() && confirmed != nullptr && std::ranges::any_of(confirmed->extensions, names_any);
+  });
+}
+
+/// Returns the partitions for which this node has no recent report of an exposed consumer.
+std::set<std::size_t> unreported_partitions(LocalSite& local, const Loss& here) {
+  std::set<std::size_t> partitions;
+  for (const ClusterId site : here.exposed)
+    for (const wire::PartitionDots& own : here.own_seen) {
+      const ring::Consumer& consumer = *local.runner().ring().policy().sites.find_consumer(site);
+      const auto heard_at = local.progress().heard_at(consumer.name, own.partition);
+      if (!heard_at || local.runner().now() > *heard_at + report_age_max) partitions.insert(own.partition.value);
+    }
+  return partitions;
+}
+
 /// Checks the losses of the consumers that a comparison with this site cannot show. Release 0.6.0 does not tell whether
 /// it is linked with them anyway, so that only causes a warning.
 Result<Warnings> check_consumers(const LocalSite& local, const ring::Sites& sites, const LinkStart& start,
                                  const Loss& here) {
   Warnings warnings;
   for (const ClusterId site : exposed_consumers(sites, start)) {
-    if (!start.pulls || !shares_unseen_writes(*sites.find_consumer(site), here, local.progress())) continue;
-    const std::string risk = fmt::format(
-        "site '{0}' pulls from here and shares data with '{1}', so the link passes on to it whatever '{1}' has deleted "
-        "or overwritten",
-        sites.name_of(site), start.other.name);
+    if (!start.pulls) continue;
+    const ring::Consumer& consumer = *sites.find_consumer(site);
+    std::string risk;
+    if (shares_unseen_writes(consumer, here, local.progress()))
+      risk = fmt::format(
+          "site '{0}' pulls from here and shares data with '{1}', so the link passes on to it whatever '{1}' has "
+          "deleted or overwritten",
+          sites.name_of(site), start.other.name);
+    else if (has_extended(consumer, here, local.progress()))
+      risk = fmt::format(
+          "site '{0}' pulls from here and has extended values that '{1}' removes at their first deadline, so the link "
+          "would delete them at '{0}'",
+          sites.name_of(site), start.other.name);
+    else
+      continue;
     if (start.its_neighbours)
       return fail(
           ErrorCode::invalid,
@@ -167,6 +204,7 @@ void compare(LocalSite& local, const LinkStart& start, std::vector<wire::Partiti
   const Result<Warnings> warnings = check_consumers(local, sites, start, *here);
   if (!warnings) return then(warnings);
   if (start.its_neighbours) here->exposed = exposed_consumers(sites, start);
+  here->unreported = unreported_partitions(local, *here);
   const auto is_suspect = [&runner, here, there, pulls = start.pulls, serves = start.serves](const Bytes&,
                                                                                              const BothSites& both) {
     here->keys += has_value(both.here) ? 1 : 0;

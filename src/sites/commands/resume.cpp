@@ -26,7 +26,11 @@ class Resumption : public std::enable_shared_from_this<Resumption> {
     const ring::Sites& sites = runner_.ring().policy().sites;
     const ring::Link* link = sites.find_link(request_.name);
     const ring::Consumer* consumer = sites.find_consumer(request_.name);
-    if (link == nullptr || request_.force) return on_checked({});  // only a link can ask the other site
+    if (request_.force) return on_checked({});
+    // Only a link can ask the other site. Its writes come here by other links, or not at all.
+    if (link == nullptr && consumer != nullptr && consumer->is_site() && consumer->paused && !sites.links.empty())
+      return on_checked(fail(ErrorCode::unavailable, "this site has no link from it"));
+    if (link == nullptr) return on_checked({});
     const Duration check_time = std::min((deadline_ - runner_.now()) / 2, check_time_max);
     LinkStart start{.other = homes::source_of(*link),
                     .pulls = link->paused && request_.scope != Scope::consumer,
