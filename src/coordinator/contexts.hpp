@@ -11,7 +11,7 @@ inline constexpr const char* unknown_secret_message =
     "this node does not know the context, and reaches too few members to learn of a new secret";
 inline constexpr const char* missing_baseline_message = "this node has yet to fetch a baseline from its peers";
 inline constexpr const char* lost_baseline_message =
-    "this context is from before a rollback of the cluster; read the key again";
+    "this context is from before a rollback of the cluster, or damage to its disks; read the key again";
 
 /// Opens a client's context. A node in a minority cannot call it bad, because the others may have replaced the secret.
 Result<causal::VersionVector> open_context(Token key, BytesView context, const Step& step);

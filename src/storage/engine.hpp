@@ -214,7 +214,7 @@ class Engine {
 
   using Record = std::pair<std::string, Bytes>;
   virtual Result<std::vector<Record>> load_records() = 0;
-  /// For a salvage: omits the record of a clean stop, if that lets the others be read. It is by far the largest.
+  /// For a salvage: omits the record of a clean stop and unreadable baselines, if that lets the others be read.
   virtual Result<std::vector<Record>> load_essential_records() { return load_records(); }
   /// Empty bytes remove it.
   virtual Result<> save_record(const std::string& name, BytesView bytes) = 0;

@@ -17,6 +17,7 @@
 #include "storage/sqlite/row_table.hpp"
 #include "storage/sqlite/state_table.hpp"
 #include "storage/sqlite/wal.hpp"
+#include "storage/transient_records.hpp"
 
 namespace starling::storage {
 
@@ -27,7 +28,7 @@ struct SqliteEngine::State {
   HintTable hints;
   CommitCounter counter;
   ItemTable items;
-  Statement begin, commit, load_records, save_record, erase_record;
+  Statement begin, commit, load_records, load_records_backwards, save_record, erase_record;
   std::uint64_t commits{};
   std::optional<Wal> log;
   std::optional<FreeSpace> space;
@@ -83,6 +84,7 @@ Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& op
       {&state->begin, "BEGIN IMMEDIATE"},
       {&state->commit, "COMMIT"},
       {&state->load_records, "SELECT name, bytes FROM records WHERE name IS NOT ?1 ORDER BY name"},
+      {&state->load_records_backwards, "SELECT name, bytes FROM records WHERE name IS NOT ?1 ORDER BY name DESC"},
       {&state->save_record, "INSERT OR REPLACE INTO records VALUES (?1, ?2)"},
       {&state->erase_record, "DELETE FROM records WHERE name = ?1"},
   };
@@ -128,6 +130,19 @@ void SqliteEngine::rollback() {
   state_->read_totals.reset();
   if (full) state_->space->on_full();
 }
+
+namespace {
+
+/// Returns SQLite's code. After a failure, the records that could be read stay.
+int append_records(Statement& load, std::string_view omitted, std::vector<Engine::Record>& records) {
+  load.bind(1, omitted);
+  int code = SQLITE_ROW;
+  while ((code = load.step()) == SQLITE_ROW) records.emplace_back(load.bytes(0), load.bytes(1));
+  load.reset();
+  return code;
+}
+
+}  // namespace
 
 // --- Rows, states, hints, records --------------------------------------------------------------------
 
@@ -229,18 +244,24 @@ Result<> SqliteEngine::scan_hints(NodeId target, const ring::Key& after, const H
 
 Result<std::vector<Engine::HintCount>> SqliteEngine::count_hints() { return state_->hints.count(state_->database); }
 
-Result<std::vector<Engine::Record>> SqliteEngine::load_essential_records() {
-  return load_records_except(clean_stop_record);
+Result<std::vector<Engine::Record>> SqliteEngine::load_records() {
+  std::vector<Record> records;
+  const int code = append_records(state_->load_records, {}, records);
+  if (code != SQLITE_DONE) return std::unexpected(state_->database.error(code));
+  return records;
 }
 
-Result<std::vector<Engine::Record>> SqliteEngine::load_records_except(std::string_view omitted) {
-  std::vector<Record> records;
-  Statement& load = state_->load_records;
-  load.bind(1, omitted);
-  int code = SQLITE_ROW;
-  while ((code = load.step()) == SQLITE_ROW) records.emplace_back(load.bytes(0), load.bytes(1));
-  load.reset();
-  if (code != SQLITE_DONE) return std::unexpected(state_->database.error(code));
+/// The baselines of an old cluster fill most pages of the table. They have two copies, so damage among them is passed
+/// over, by reading up to it from both ends.
+Result<std::vector<Engine::Record>> SqliteEngine::load_essential_records() {
+  std::vector<Record> records, last_ones;
+  const int code = append_records(state_->load_records, clean_stop_record, records);
+  if (code == SQLITE_DONE) return records;
+  Error error = state_->database.error(code);
+  append_records(state_->load_records_backwards, clean_stop_record, last_ones);
+  for (const std::vector<Record>* read : {&records, &last_ones})
+    if (read->empty() || !read->back().first.starts_with(baseline_prefix)) return std::unexpected(std::move(error));
+  records.append_range(last_ones);
   return records;
 }
 

@@ -58,7 +58,7 @@ class SqliteEngine final : public Engine {
   Result<bool> erase_hint(const Hint& hint) override;
   Result<> scan_hints(NodeId target, const ring::Key& after, const HintVisitor& visit) override;
   Result<std::vector<HintCount>> count_hints() override;
-  Result<std::vector<Record>> load_records() override { return load_records_except({}); }
+  Result<std::vector<Record>> load_records() override;
   Result<std::vector<Record>> load_essential_records() override;
   Result<> save_record(const std::string& name, BytesView bytes) override;
 
@@ -69,7 +69,6 @@ class SqliteEngine final : public Engine {
   EngineStats stats() const override;
 
  private:
-  Result<std::vector<Record>> load_records_except(std::string_view omitted);
 
   struct State;
   explicit SqliteEngine(std::unique_ptr<State> state);

@@ -8,6 +8,7 @@
 #include "storage/boot.hpp"
 #include "storage/records.hpp"
 #include "storage/shard.hpp"
+#include "storage/transient_records.hpp"
 #include "support/temp_directory.hpp"
 
 using namespace starling;
@@ -85,6 +86,28 @@ TEST_CASE("a file whose records are damaged is not salvaged: without its identit
   CHECK_FALSE(salvage_file(directory.options));
   CHECK(std::filesystem::exists(directory.path()));
   CHECK_FALSE(std::filesystem::exists(directory.path().native() + damaged_suffix));
+}
+
+TEST_CASE("damage to the pages of the baselines loses neither the node nor both copies of one") {
+  Directory directory;
+  constexpr std::uint64_t updates = 200;
+  const Bytes marker = "the update in the damaged page";
+  {
+    auto engine = SqliteEngine::open(directory.options).value();
+    REQUIRE(engine->begin());
+    for (const std::size_t copy : {0, 1})
+      for (std::uint64_t update = 0; update < updates; ++update)
+        REQUIRE(engine->save_record(baseline_records_of(update * (UINT64_MAX / updates))[copy],
+                                    (copy == 0 && update == updates / 2 ? marker : "") + Bytes(200, 'u')));
+    REQUIRE(engine->commit());
+  }
+  std::ifstream file(directory.path(), std::ios::binary);
+  directory.flip(static_cast<std::streamoff>(Bytes(std::istreambuf_iterator<char>(file), {}).find(marker)));
+  REQUIRE_FALSE(SqliteEngine::open(directory.options).value()->load_records());
+  REQUIRE(salvage_file(directory.options).value().rows == keys);
+  const auto records = SqliteEngine::open(directory.options).value()->load_records().value();
+  const auto is_second_copy = [](const auto& record) { return record.first.starts_with("baselines.b."); };
+  CHECK(std::ranges::count_if(records, is_second_copy) == updates);
 }
 
 TEST_CASE("damage to the saved Merkle trees loses no row") {
