@@ -25,6 +25,7 @@ struct StoredPage {
   std::string cursor;                 ///< of the next page; empty after the partition's last page
   std::vector<std::uint64_t> sums{};  ///< for each item, a hash of the ids of its values; none before release 0.5.0
   bool compressed{};                  ///< states may hold compressed values, which nodes before release 0.5.0 refuse
+  bool baselines{};                   ///< the cluster has finished its upgrade to release 0.7.0
 
   using Bindings = BoundMembers<&StoredPage::items, &StoredPage::cursor, &StoredPage::sums, &StoredPage::compressed>;
 };

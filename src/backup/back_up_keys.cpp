@@ -79,7 +79,7 @@ class CheckedFile {
     // An encrypted file cannot be read back, so its records are checked on their way into it.
     if (metadata_.encrypted())
       for (const Record& record : block) checker_.visit_record(record, {partition_});
-    return file_->write(block);
+    return file_->write(block, metadata_.format >= shared_contexts_format);
   }
 
   Outcome<> finish() {
@@ -167,19 +167,17 @@ Outcome<> copy_blocks(Fetching<Source>& fetching, std::uint64_t rate,
   return {};
 }
 
-/// Returns whether the partitions' pages can bring the atomic keys. That needs a majority, and a finished upgrade,
-/// which a node shows by offering compressed values.
-bool allows_single_pass(const Environment& environment, std::uint32_t partitions) {
-  if (environment.quorums.count(environment.save_level()) < environment.quorums.majority()) return false;
-  std::promise<bool> promise;
-  auto upgraded = promise.get_future();
+/// Returns a page without keys, whose flags show which upgrades the cluster has finished. After a failure none is set.
+api::StoredPage probe_page(const Environment& environment, std::uint32_t partitions) {
+  std::promise<api::StoredPage> promise;
+  auto probed = promise.get_future();
   const Bytes one_token = format::encode_ranges({format::ScanRange{}});
   api::Backup(environment.client, partitions)
       .read_ranges(0, one_token, {}, {.r = api::Level::one(), .timeout = environment.timeout},
                    [promise = std::move(promise)](const api::Result<api::StoredPage>& page) mutable {
-                     promise.set_value(page && page->compressed);
+                     promise.set_value(page ? *page : api::StoredPage());
                    });
-  return upgraded.get();
+  return probed.get();
 }
 
 /// Removes the atomic keys from a partition's block. Returns the unexpired ones as records of the file of atomic keys.
@@ -204,9 +202,10 @@ bool needs_receipts_format(const Record& record) {
 }
 
 /// Raises the format before a block is saved that older programs would misread, even when they resume a backup.
-Outcome<> raise_format(const PartitionBackup::Block& block, const std::string& directory, Metadata& metadata) {
+Outcome<> raise_format(const PartitionBackup::Block& block, bool may_share, const std::string& directory,
+                       Metadata& metadata) {
   const bool has_first_item = !metadata.collections && std::ranges::any_of(block, is_item);
-  const bool shares_first = metadata.format < shared_contexts_format && has_long_contexts(block);
+  const bool shares_first = may_share && metadata.format < shared_contexts_format && has_long_contexts(block);
   if (!has_first_item && !shares_first) return {};
   metadata.collections |= has_first_item;
   metadata.format = std::max(metadata.format, shares_first ? shared_contexts_format : receipts_format);
@@ -220,7 +219,10 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   Observer& observer = environment.observer;
   ClientCluster cluster(environment, metadata.partitions);
   const UncompressedBuckets uncompressed = uncompressed_buckets(metadata.buckets);
-  const bool single_pass = base.empty() && allows_single_pass(environment, metadata.partitions);
+  const api::StoredPage probed = probe_page(environment, metadata.partitions);
+  // The partitions' pages can bring the atomic keys only if they are read at a majority.
+  const bool single_pass = base.empty() && probed.compressed &&
+                           environment.quorums.count(environment.save_level()) >= environment.quorums.majority();
   std::error_code ignored;
   // A resumed backup does not read all partitions, so it lists the atomic keys afterwards.
   bool lists_atomic_keys = std::ranges::any_of(std::views::iota(0U, metadata.partitions), [&](std::uint32_t partition) {
@@ -256,7 +258,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
       CheckedFile file(observer, options, metadata, partition);
       auto saved = copy_blocks(*fetching, options.rate, [&](PartitionBackup::Block& block) {
         progress.add(partition, block);
-        if (auto raised = raise_format(block, options.directory, metadata); !raised) return raised;
+        if (auto raised = raise_format(block, probed.baselines, options.directory, metadata); !raised) return raised;
         const auto atomic = single_pass ? extract_atomic_keys(block, environment) : PartitionBackup::Block();
         const auto written = file.write(block);
         return written && !lists_atomic_keys ? write_atomic(atomic) : written;

@@ -91,7 +91,7 @@ Outcome<PartitionWriter> PartitionWriter::create(const std::filesystem::path& pa
   return PartitionWriter(path, *std::move(blocks));
 }
 
-Outcome<> PartitionWriter::write(const std::vector<Record>& records) {
+Outcome<> PartitionWriter::write(const std::vector<Record>& records, bool may_share) {
   std::span<const Record> rest = records;
   if (blocks_.encrypts()) {
     // Chunks come first. Each gets its own block, which read_record() can decrypt alone.
@@ -101,7 +101,7 @@ Outcome<> PartitionWriter::write(const std::vector<Record>& records) {
   const bool part = !rest.empty() && is_index_part(rest.back());
   const bool last = !rest.empty() && is_index(rest.back()) && (blocks_.encrypts() || !parts_.empty());
   const std::span<const Record> keys = rest.first(rest.size() - (part || last ? 1 : 0));
-  blocks_.write(has_long_contexts(keys) ? encode_block(share_contexts(keys)) : encode_block(keys));
+  blocks_.write(may_share && has_long_contexts(keys) ? encode_block(share_contexts(keys)) : encode_block(keys));
   if (part) write_index_part(rest.back());
   if (last) write_index(rest.back());
   return blocks_.file().flush();

@@ -21,7 +21,8 @@ std::filesystem::path partition_path(const std::filesystem::path& directory, std
 class PartitionWriter {
  public:
   static Outcome<PartitionWriter> create(const std::filesystem::path& path, const Metadata& metadata);
-  Outcome<> write(const std::vector<Record>& records);
+  /// `may_share`: the backup's format allows shared contexts.
+  Outcome<> write(const std::vector<Record>& records, bool may_share);
   /// An encrypted file ends with a note of the summary and the index.
   Outcome<> finish(const FileSummary& summary);
 

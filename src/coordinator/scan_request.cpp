@@ -37,6 +37,7 @@ ScanRequest::ScanRequest(port::ClientToken client, const port::BackupScanRequest
                   std::move(start), step) {
   copies_ = true;
   copied_.compressed = request.compressed && step.view.ring.policy().allows(ring::Feature::compression);
+  copied_.baselines = copied_.compressed && step.view.ring.policy().allows(ring::Feature::baselines);
   summary_ = request.summary;
   ranges_ = request.ranges;
   receipts_ = step.view.ring.policy().allows(ring::Feature::receipts);

@@ -73,6 +73,7 @@ struct BackupReply {
   std::vector<std::uint64_t> sums{};  ///< of a scan: one for each item (format/backup_formats.hpp)
   std::vector<Bytes> summaries{};     ///< storage::ScanAnswer::summary of each replica read
   bool compressed{};                  ///< the scan accepts compressed values, and the cluster writes them
+  bool baselines{};                   ///< the cluster has that feature
 };
 
 }  // namespace starling::port

@@ -270,6 +270,7 @@ void record_transfers(Recorder& record) {
   const port::BackupReply rows{{{"k", {"s1", "s2"}, 3}}, "next", "ctx", {UINT64_MAX}, {"summary"}, true};
   record("backup.read/bare", port::BackupReply{}, as<api::StoredPage>);
   record("backup.read/full", rows, as<api::StoredPage>);
+  record("backup.read/upgraded", port::BackupReply{.compressed = true, .baselines = true}, as<api::StoredPage>);
   record("backup.get/bare", port::BackupReply{}, as<api::StoredState>);
   record("backup.get/full", rows, as<api::StoredState>);
   record("backup.summary/full", rows, as<std::vector<std::string>, results::Summaries>);

@@ -16,6 +16,8 @@ struct StoredPage : Map {
     FIELD("cursor", Opaque, always, "0.2.0", from.cursor, to.cursor, "For the next page; empty after the last");
     FIELD("compressed", Flag, unless_empty, "0.5.0", from.compressed, to.compressed,
           "The states may have compressed values");
+    FIELD("baselines", Flag, unless_empty, "0.7.0", from.baselines, to.baselines,
+          "The upgrade to 0.7.0 is finished, so a backup may have format 8");
     FIELD("sums", Array<Hash>, unless_empty, "0.5.0", from.sums, to.sums, "A hash of each item");
   }
 };
