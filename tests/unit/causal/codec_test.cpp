@@ -136,7 +136,8 @@ TEST_CASE("a varint of any length is LEB128, and only its whole and shortest for
 }
 
 TEST_CASE("a version vector has one encoding") {
-  CHECK(has_one_encoding<VersionVector>(arbitrary_vector, [](BytesView bytes) { return decode_version_vector(bytes); }));
+  CHECK(has_one_encoding<VersionVector>(arbitrary_vector,
+                                        [](BytesView bytes) { return decode_version_vector(bytes); }));
 }
 
 TEST_CASE("a dot set has one encoding") { CHECK(has_one_encoding<DotSet>(arbitrary_dot_set, decode_dot_set)); }
@@ -150,7 +151,8 @@ TEST_CASE("an object has one encoding") {
 }
 
 TEST_CASE("a partition's state has one encoding") {
-  CHECK(has_one_encoding<PartitionState>(arbitrary_state, [](BytesView bytes) { return decode_partition_state(bytes); }));
+  CHECK(has_one_encoding<PartitionState>(arbitrary_state,
+                                         [](BytesView bytes) { return decode_partition_state(bytes); }));
 }
 
 TEST_CASE("equal states are equal bytes, in whatever order they came about") {
