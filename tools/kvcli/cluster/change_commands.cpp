@@ -144,13 +144,14 @@ bool only_cleanup_remains(api::Client& client) {
 }
 
 /// With --wait, waits until the change can begin. Without, waits only for the cleanup after an earlier change.
-api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments& arguments) {
+api::Result<api::ChangeReport> begin(api::Client& client, const ChangeArguments& arguments, bool& has_waited) {
   const auto deadline = std::chrono::steady_clock::now() + cleanup_patience;
   const auto waits = [&] {
     return arguments.wait || (std::chrono::steady_clock::now() < deadline && only_cleanup_remains(client));
   };
   const auto judge = [&](const api::Result<api::ChangeReport>& begun) -> std::optional<PollAgain> {
     if (begun || begun.error().code != api::ErrorCode::not_ready || !waits()) return std::nullopt;
+    has_waited = true;
     return PollAgain{500ms, "Waits: " + begun.error().message};  // A node that is just starting says so at once.
   };
   return poll_until([&] { return client.change(arguments.change); }, judge);
@@ -192,7 +193,12 @@ ExitCode change_ring(Session& session, api::Client& client, const ChangeArgument
   const bool dry = arguments.change.dry_run;
   if ((arguments.change.force || arguments.change.kind == Kind::recover) && !dry)
     if (const ExitCode agreed = confirm_force(client, session, arguments); agreed != ExitCode::ok) return agreed;
-  const api::Result<api::ChangeReport> report = begin(client, arguments);
+  bool has_waited = false;
+  const api::Result<api::ChangeReport> report = begin(client, arguments, has_waited);
+  // An attempt that had to wait has invited the node, which may then join without a further one.
+  if (!report && has_waited && arguments.wait && !dry && arguments.change.kind == Kind::join &&
+      report.error().message.ends_with("is a member already"))
+    return wait_for_end(session, client, arguments.change, {});
   if (!report) return report_change(report.error());
   if (dry) {
     tell_report(session, *report);
