@@ -180,6 +180,10 @@ foreach name, seed : {
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
+# The original is wiped just after its copy has noticed it.
+test('a copy that stops is no unexplained exit', kvsim, args: ['--all-options', '--seed', '2070000002645'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # A read waits for a replica that hangs, which delays the next hedge, and so on.
 test('reads avoid a replica that hangs while hedges are delayed', kvsim, args: ['--all-options', '--seed', '1920000000581'],
   suite: ['scenarios', 'deep'], timeout: 300)
@@ -226,6 +230,10 @@ test('a linked site recovers once its lost member is removed', kvsim, args: ['--
 
 # A suspension is in doubt, and takes effect with the next change of the ring.
 test('an operator resumes a link that is suspended late', kvsim, args: ['--sites', '--seed', '3170000548'],
+  suite: ['scenarios', 'deep', 'sites'], timeout: 300)
+
+# The only clock that a node hears jumps by a year while it stores a touch.
+test('a touch is in doubt if the clock passes its deadline', kvsim, args: ['--sites', '--seed', '3180002409'],
   suite: ['scenarios', 'deep', 'sites'], timeout: 300)
 
 # A disk fails for 55 ms during a read-ahead, whose rows are needed five seconds later.

@@ -17,13 +17,6 @@ namespace {
 using Machine = Conditions::Machine;
 using Way = Conditions::Way;
 
-/// Returns whether another machine has run with the host's identity.
-bool has_copy(World& world, HostIndex host) {
-  for (HostIndex other = 0; other < world.hosts(); ++other)
-    if (other != host && world.host(other).id() == world.host(host).id()) return true;
-  return false;
-}
-
 /// Returns whether the node has left the ring, and so may exit at any time.
 bool has_left(const Conditions& conditions, const ring::Ring& ring, HostIndex host) {
   return std::ranges::none_of(ring.members(),
@@ -178,6 +171,8 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
     return Exemption::site_rollback;
   if (attempt.words.contains(coordinator::missing_baseline_message) && !reaches_majority(conditions_, attempt))
     return Exemption::no_quorum;
+  if (attempt.words.contains("expired before the touch") && conditions_.lacks_clocks(attempt.began))
+    return Exemption::unknown_time;
   const bool lacks_time = attempt.words.contains(unknown_time().message);
   if (lacks_time || attempt.words.contains(atomic::clocks_differ_message)) {
     if (conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;
@@ -257,6 +252,7 @@ void Availability::judge(const AtomicOp& op, OpId id, Token token) {
 }
 
 void Availability::poll(World& world) {
+  for (HostIndex index = 0; index < world.hosts(); ++index) hosts_of_[world.host(index).id()].insert(index);
   for (HostIndex index = 0; index < world.hosts(); ++index) {
     Host& host = world.host(index);
     if (!host.up()) running_.erase(index);
@@ -278,7 +274,7 @@ void Availability::poll(World& world) {
     const bool cannot_begin = may_be_empty && host.disk().ailment() == Ailment::full;
     // Damage that is found at once ends between two polls.
     const bool was_damaged = has_lost([&](const Loss& loss) { return loss.silent && loss.until >= recently; });
-    if (why.contains(" cop") && has_copy(world, index))
+    if (why.contains(" cop") && hosts_of_[host.id()].size() > 1)
       verdict_.coverage.excuse("exits", Exemption::duplicate_node);
     else if (cannot_begin || was_damaged || !conditions_.disk_works(index, recently))
       verdict_.coverage.excuse("exits", Exemption::storage_failure);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -62,8 +63,9 @@ class Availability {
 
   const Conditions& conditions_;
   Verdict& verdict_;
-  std::set<HostIndex> running_;  ///< at the last poll
-  std::set<HostIndex> ended_;    ///< hosts that had failed at the last poll
+  std::map<NodeId, std::set<HostIndex>> hosts_of_;  ///< all that have ever had the identity
+  std::set<HostIndex> running_;                     ///< at the last poll
+  std::set<HostIndex> ended_;                       ///< hosts that had failed at the last poll
 };
 
 }  // namespace starling::sim
