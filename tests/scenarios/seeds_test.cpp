@@ -108,6 +108,10 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
   Coverage::Count& crossing = coverage.rules["crossing"];
   CHECK(excused_percent(crossing) <= 0.1);
   crossing.excused.erase(Exemption::site_rollback);
+  // So few writes follow a failover that one run with a wrong clock can have a fifth of them.
+  Coverage::Count& fencing = coverage.rules["fencing"];
+  CHECK(excused_percent(fencing) <= 25);
+  fencing.excused.erase(Exemption::two_clocks);
   for (const Bound& bound : site_bounds) check_bound(coverage, bound);
 }
 

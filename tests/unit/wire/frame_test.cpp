@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include <chrono>
+#include <ctime>
 
 #include "base/random.hpp"
 
@@ -76,7 +76,7 @@ TEST_CASE("a frame of nothing or over the limit is refused as soon as its length
 TEST_CASE("small pieces of large frames cost linear time") {
   const Bytes frame = framed(Bytes(8 * 1024 * 1024, 'x'));
   FrameReader reader(frame_max);
-  const auto start = std::chrono::steady_clock::now();
+  const std::clock_t start = std::clock();
   for (std::size_t at = 0; at < frame.size(); at += 16) {
     reader.feed(BytesView(frame).substr(at, 16));
     if (at + 16 < frame.size()) REQUIRE(nothing_yet(reader));
@@ -91,7 +91,7 @@ TEST_CASE("small pieces of large frames cost linear time") {
     reader.feed("");
   }
   // Moving all that waits each time would copy 10^11 bytes.
-  CHECK(std::chrono::steady_clock::now() - start < std::chrono::seconds(5));
+  CHECK(std::clock() - start < 5 * CLOCKS_PER_SEC);
 }
 
 TEST_CASE("a hello comes back as it went; cut, lengthened or nameless it is none") {
