@@ -148,6 +148,19 @@ class PressureTrial {
     return kind_ == Pressure::link && reads && !load.atomic && load.shape != OpenLoad::Shape::scan;
   }
 
+  /// Stores the keys that the load reads or overwrites. A long link would refuse part of a burst of large values.
+  void store_keys() {
+    OpenLoad::Config& load = load_.config();
+    const bool is_large = load.value_bytes > 4096;
+    load.keys = is_large ? 301 : 1001;
+    if (is_large) load.connections = 24;
+    const std::size_t writes = load.shape == OpenLoad::Shape::batch ? load.keys / 8 + 1 : load.keys;
+    while (load_.requests().size() < writes) load_.offer(500, 1us);
+    load_.drain();
+    check_failures("waiting clients", {&load_, 1}, 2, "the keys are stored");
+    load.connections = SIZE_MAX;
+  }
+
   /// Draws the kind of request, stores what it reads, and returns its description.
   std::string draw_requests() {
     using Shape = OpenLoad::Shape;
@@ -167,12 +180,7 @@ class PressureTrial {
       for (HostIndex host = 0; host < replicas; ++host)
         world_.host(host).gateway()->chunk_bytes = world_.host(host).gateway()->inline_bytes_max = 16'384;
     }
-    if (reads || load.shape == Shape::overwrite) {
-      load.keys = load.value_bytes > 4096 ? 301 : 1001;
-      const std::size_t writes = load.shape == Shape::batch ? load.keys / 8 + 1 : load.keys;
-      while (load_.requests().size() < writes) load_.offer(500, 1us);
-      load_.drain();
-    }
+    if (reads || load.shape == Shape::overwrite) store_keys();
     load.reads = reads;
     load.watches = load.shape == Shape::collection && reads && random.chance(1, 2);
     return fmt::format("{}{} {} of {} bytes", load.atomic ? "atomic " : "",

@@ -14,7 +14,8 @@ enum class Pressure : std::uint8_t { disk, link, cpu, join, catch_up, hung_repli
 /// - *goodput*: at two to ten times the capacity, at least half of the capacity succeeds;
 /// - *recovery*: 3 s after the load has fallen, every request succeeds in time again;
 /// - *fair share*: meanwhile, nine in ten of another user's twenty small requests a second succeed;
-/// - *waiting clients*: of the commands of Redis clients, which wait for their replies, at most 2 % fail;
+/// - *waiting clients*: of the commands of Redis clients, which wait for their replies, at most 2 % fail. The same
+///   holds for the writes that store the keys to be read;
 /// - *no suspicion*: no node suspects another;
 /// - *bounded queues*: no disk, link or event loop is ever 2 s behind;
 /// - *outcomes*: a refused write has had no effect, and an acknowledged one can be read;

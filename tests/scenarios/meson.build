@@ -176,6 +176,8 @@ foreach name, seed : {
   'no write is refused 3 s after an overload of long links': '109',
   # Atomic reads take longer than a router waits for their proposer, and the next proposer refuses them.
   'a slow proposer still answers after a second one has refused': '240',
+  # The keys must first be stored over those links, or half of the reads find nothing.
+  'large atomic reads keep long links busy': '2080000000039',
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
