@@ -110,6 +110,15 @@ std::uint64_t delivery_bound(const port::View& view, const ring::Key& key, const
   return bound_for(view, partition, &value);
 }
 
+bool awaits_consumer(const port::View& view, const ring::Consumer& consumer, const ring::Key& key,
+                     const causal::Object& row, const causal::Sibling& sibling) {
+  const PartitionId partition = view.ring.partition_of(key.token);
+  const Value value{key, row, sibling};
+  return causal::has_expired(row, sibling, view.time.ago(coordinator::expiry_grace_ms)) &&
+         may_have(consumer.cluster, partition, &value, view) &&
+         reported_ms(view, consumer, partition, &value) < causal::deadline_of(row, sibling);
+}
+
 bool remove_due(const port::View& view, const ring::Key& key, causal::Object& row) {
   const auto due = [&](const causal::Sibling& value) {
     return std::min(view.time.ago(coordinator::expiry_grace_ms), delivery_bound(view, key, &row, &value));

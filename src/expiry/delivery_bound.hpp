@@ -27,6 +27,11 @@ std::uint64_t delivery_bound(const port::View& view, PartitionId partition);
 std::uint64_t delivery_bound(const port::View& view, const ring::Key& key, const causal::Object* row,
                              const causal::Sibling* sibling);
 
+/// Returns whether another site may have removed this expired value of a filled row, although the consumer, or a site
+/// behind it, may have extended it. Only a replica of the key can rule that out.
+bool awaits_consumer(const port::View& view, const ring::Consumer& consumer, const ring::Key& key,
+                     const causal::Object& row, const causal::Sibling& sibling);
+
 /// Removes from a plain key's row what has expired and waits for no site. Returns whether there was anything.
 bool remove_due(const port::View& view, const ring::Key& key, causal::Object& row);
 

@@ -36,7 +36,8 @@ struct LinkStatus {
   std::string silent_nodes{};  ///< the members that the source does not answer, while it answers others
   std::int64_t skew_ms{};      ///< these two as in wire::LinkReport
   bool has_discarded{};
-  wire::LinkReport own{};  ///< this node's share, for its metrics
+  std::string objection{};  ///< of its ring::DeferredResume
+  wire::LinkReport own{};   ///< this node's share, for its metrics
 
   bool is_consumer() const { return direction != Direction::from; }
   /// Returns its name in messages.

@@ -69,7 +69,11 @@ wire::Neighbours SiteProgress::neighbours(const ring::Ring& ring) const {
   for (const ring::Consumer& consumer : ring.policy().sites.consumers)
     if (consumer.is_site() && consumer.is_served()) served.push_back(consumer.cluster);
   std::vector<wire::Neighbours::Upstream> all;
-  for (const ring::Link& link : ring.policy().sites.links) all.push_back({link.cluster});
+  std::vector<ClusterId> paused;
+  for (const ring::Link& link : ring.policy().sites.links) {
+    all.push_back({link.cluster});
+    if (link.paused) paused.push_back(link.cluster);
+  }
   for (const auto& [source, theirs] : neighbours_) {
     for (const auto& [site, hops] : theirs.upstream) {
       if (site == ring.cluster() || hops >= wire::site_hops_max) continue;
@@ -80,7 +84,7 @@ wire::Neighbours SiteProgress::neighbours(const ring::Ring& ring) const {
         known->hops = std::min(known->hops, hops + 1);
     }
   }
-  return {std::move(served), std::move(all)};
+  return {std::move(served), std::move(all), std::move(paused)};
 }
 
 bool SiteProgress::is_closed(const ring::Sites& sites, ClusterId site) const {

@@ -156,7 +156,7 @@ struct Feature {
   static constexpr ClusterFeature idempotency_periods{since("0.7.0")};
   /// See Member::is_awaited.
   static constexpr ClusterFeature awaited_leavers{since("0.7.0")};
-  /// The policy has Consumer::closed and Sites::failovers.
+  /// The policy has Consumer::closed, Sites::failovers and deferred resumes.
   static constexpr ClusterFeature site_records{since("0.7.0")};
   /// Contexts, rows and messages may name a baseline (causal/baseline.hpp).
   static constexpr ClusterFeature baselines{since("0.7.0")};

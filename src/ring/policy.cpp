@@ -237,9 +237,9 @@ Result<> check_policy(const Policy& policy) {
       return std::unexpected(refusal_of(Feature::atomic_items));
   }
   if (policy.sites != Sites{} && !policy.allows(Feature::links)) return std::unexpected(refusal_of(Feature::links));
-  if ((policy.sites.failovers != Failovers() || std::ranges::any_of(policy.sites.consumers, &Consumer::closed)) &&
-      !policy.allows(Feature::site_records))
-    return fail(ErrorCode::invalid, "a policy records no failover or closed consumer until the upgrade is finished");
+  if (policy.sites.has_records() && !policy.allows(Feature::site_records))
+    return fail(ErrorCode::invalid,
+                "a policy records no failover, closed consumer or deferred resume until the upgrade is finished");
   if (auto valid = check_sites(policy.sites); !valid) return valid;
   if (encode(policy).size() > policy_bytes_max)
     return fail(ErrorCode::invalid,

@@ -123,14 +123,29 @@ bool selects(const SitesChange& change, const Consumer& consumer) {
   return consumer.name == change.name && change.scope != SitesChange::Scope::link;
 }
 
-Result<> set_suspension(Sites& sites, const SitesChange& change) {
+void change_suspension(auto& entry, const SitesChange& change) {
   using Kind = SitesChange::Kind;
+  if (change.kind == Kind::defer) {
+    if (entry.paused && !entry.resume.is_pending()) entry.resume = {change.resume.id};
+    return;
+  }
+  if (change.kind == Kind::conclude) {
+    if (!entry.resume.is_pending() || entry.resume.id != change.resume.id) return;
+    entry.resume = {.objection = change.resume.objection};
+    entry.paused = !change.resume.objection.empty();
+  } else if (change.kind == Kind::pause || change.kind == Kind::resume) {
+    entry.resume = {};
+    entry.paused = change.kind == Kind::pause;
+  }
+  entry.suspended = entry.paused || change.kind == Kind::suspend;
+}
+
+Result<> set_suspension(Sites& sites, const SitesChange& change) {
   bool found = false;
   const auto update = [&](auto& entry) {
     if (!selects(change, entry)) return;
     found = true;
-    if (change.kind == Kind::pause || change.kind == Kind::resume) entry.paused = change.kind == Kind::pause;
-    entry.suspended = entry.paused || change.kind == Kind::suspend;
+    change_suspension(entry, change);
   };
   std::ranges::for_each(sites.links, update);
   std::ranges::for_each(sites.consumers, update);
@@ -153,6 +168,8 @@ Result<> edit_sites(Sites& sites, const SitesChange& change, ClusterId self) {
     case Kind::set_homes: return set_homes(sites, change, self);
     case Kind::pause:
     case Kind::resume:
+    case Kind::defer:
+    case Kind::conclude:
     case Kind::suspend:
     case Kind::lift: return set_suspension(sites, change);
     case Kind::close:
@@ -184,6 +201,8 @@ Result<> check_entries(const std::vector<Entry>& entries, std::size_t limit, std
       return fail(ErrorCode::invalid, fmt::format("two {} name the same cluster", noun));
     if (entry.paused && !entry.suspended)
       return fail(ErrorCode::invalid, fmt::format("paused {} must be suspended", noun));
+    if ((entry.resume != DeferredResume() && !entry.paused) || entry.resume.objection.size() > objection_bytes_max)
+      return fail(ErrorCode::invalid, fmt::format("only paused {} have a deferred resume, with a short text", noun));
   }
   return {};
 }
@@ -191,6 +210,12 @@ Result<> check_entries(const std::vector<Entry>& entries, std::size_t limit, std
 }  // namespace
 
 bool Sites::has_other_site() const { return !links.empty() || std::ranges::any_of(consumers, &Consumer::is_site); }
+
+bool Sites::has_records() const {
+  const auto is_deferred = [](const auto& entry) { return entry.resume != DeferredResume(); };
+  return failovers != Failovers() || std::ranges::any_of(consumers, &Consumer::closed) ||
+         std::ranges::any_of(links, is_deferred) || std::ranges::any_of(consumers, is_deferred);
+}
 
 const Link* Sites::find_link(std::string_view name) const { return entry_with(links, &Link::name, name); }
 

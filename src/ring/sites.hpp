@@ -19,8 +19,18 @@ inline constexpr std::size_t links_max = 16;
 inline constexpr std::size_t consumers_max = 64;
 inline constexpr std::size_t link_addresses_max = 32;
 inline constexpr std::size_t link_login_bytes_max = std::size_t{16} * 1024;
+inline constexpr std::size_t objection_bytes_max = 512;
 /// Stands for this cluster in commands and answers. No link or consumer may have this name.
 inline constexpr std::string_view own_site_name = "here";
+
+/// A `link resume` that had to wait for a comparison of the sites. Only a paused link or consumer has one.
+struct DeferredResume {
+  std::uint64_t id{};       ///< non-zero while the comparison is pending
+  std::string objection{};  ///< the loss that it has found. It names no key
+
+  bool is_pending() const { return id != 0; }
+  friend bool operator==(const DeferredResume&, const DeferredResume&) = default;
+};
 
 /// A site from which this cluster pulls.
 struct Link {
@@ -31,6 +41,7 @@ struct Link {
   bool suspended{};  ///< expiry waits for it only where a touch is possible (expiry/delivery_bound.hpp)
   bool paused{};     ///< suspended by an operator: it does not pull until it is resumed
   std::vector<std::string> members{};  ///< the addresses that its members advertise, for when `addresses` fail
+  DeferredResume resume{};
   friend bool operator==(const Link&, const Link&) = default;
 };
 
@@ -42,6 +53,7 @@ struct Consumer {
   bool suspended{};     ///< tombstones do not wait for it
   bool paused{};        ///< suspended by an operator: it is not served until it is resumed
   bool closed{};        ///< a suspended site that has fallen silent: it is served only after a change of the policy
+  DeferredResume resume{};
 
   bool is_site() const { return cluster != ClusterId(); }
   bool is_served() const { return !paused && !closed; }
@@ -90,6 +102,8 @@ struct Sites {
   bool empty() const { return links.empty() && consumers.empty(); }
   /// Returns whether there is a link, or a consumer that is a site.
   bool has_other_site() const;
+  /// Returns whether there is anything that needs Feature::site_records.
+  bool has_records() const;
   /// These return null if there is none.
   const Link* find_link(std::string_view name) const;
   const Link* find_link(ClusterId cluster) const;
@@ -117,6 +131,8 @@ struct SitesChange {
     lift,   ///< ends a suspension, unless it is a pause
     close,  ///< sets Consumer::closed, if the consumer is suspended
     open,
+    defer,     ///< gives the paused ones a pending `resume`
+    conclude,  ///< ends the pending resume with the id of `resume`: resumes, unless that has an objection
   };
   enum class Scope : std::uint8_t { both, link, consumer, reader };  ///< a reader is a consumer that is no site
 
@@ -130,6 +146,7 @@ struct SitesChange {
   std::string user{};
   HomesChange homes{};
   std::optional<Failover> failover{};
+  DeferredResume resume{};
 };
 
 /// Returns the changed sites of the cluster `self`. It becomes the home of all buckets when its last other site is

@@ -4,20 +4,26 @@
 #include "ring/sites.hpp"
 
 // Links, consumers, homes, and the failovers if there are any. Each link and consumer begins with its name, cluster and
-// suspension, which has a fixed size, so that a full policy can still suspend. A link continues with its addresses and
-// login, and a consumer with its user.
+// suspension, which has a fixed size, so that a full policy can still suspend. A deferred resume follows if there is
+// one. A link continues with its addresses and login, and a consumer with its user.
 namespace starling::ring {
 namespace {
 
 constexpr std::uint8_t suspended_flag = 1;
 constexpr std::uint8_t paused_flag = 2;
 constexpr std::uint8_t closed_flag = 4;
+constexpr std::uint8_t deferred_flag = 8;
 constexpr std::size_t entry_head_bytes_min = 1 + 8 + 1;
 
 void write_entry_head(ByteWriter& out, const auto& entry, std::uint8_t more_flags = 0) {
   out.sized_bytes(entry.name);
   out.fixed64(entry.cluster.value);
-  out.byte((entry.suspended ? suspended_flag : 0) | (entry.paused ? paused_flag : 0) | more_flags);
+  const bool is_deferred = entry.resume != DeferredResume();
+  out.byte((entry.suspended ? suspended_flag : 0) | (entry.paused ? paused_flag : 0) |
+           (is_deferred ? deferred_flag : 0) | more_flags);
+  if (!is_deferred) return;
+  out.varint(entry.resume.id);
+  out.sized_bytes(entry.resume.objection);
 }
 
 /// Returns those of `more_flags` that are set.
@@ -25,9 +31,10 @@ std::uint8_t read_entry_head(ByteReader& in, auto& entry, std::uint8_t more_flag
   entry.name = in.sized_bytes();
   entry.cluster = {in.fixed64()};
   const std::uint8_t flags = in.byte();
-  in.require(flags <= (suspended_flag | paused_flag | more_flags));
+  in.require((flags & ~(suspended_flag | paused_flag | deferred_flag | more_flags)) == 0);
   entry.suspended = (flags & suspended_flag) != 0;
   entry.paused = (flags & paused_flag) != 0;
+  if ((flags & deferred_flag) != 0) entry.resume = {in.varint(), std::string(in.sized_bytes())};
   return flags & more_flags;
 }
 

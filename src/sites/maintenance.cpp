@@ -27,6 +27,7 @@ void Maintenance::poll() {
   }
   undo_move();
   close_consumers();
+  resumes_.poll();
   look_for_discarded();
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "sites/commands/deferred_resumes.hpp"
 #include "sites/local/local_site.hpp"
 
 namespace starling::sites {
@@ -12,10 +13,12 @@ namespace starling::sites {
 ///
 /// - It reopens the buckets that were stopped for a move, if the other site has not taken them in time.
 /// - It closes a suspended consumer that has fallen silent, so that new values can expire without it.
+/// - It compares the sites for the resumes that wait for that.
 /// - It looks for discarded writes, of which the status warns.
 class Maintenance {
  public:
-  explicit Maintenance(LocalSite& local) : local_(local), runner_(local.runner()) {}
+  Maintenance(LocalSite& local, const homes::Service& homes)
+      : local_(local), runner_(local.runner()), resumes_(local, homes) {}
 
   /// Call it about once a second.
   void poll();
@@ -36,6 +39,7 @@ class Maintenance {
 
   LocalSite& local_;
   Runner& runner_;
+  DeferredResumes resumes_;
   std::map<std::string, Unchanged> watched_, watched_before_;  ///< in this poll and the last
   std::map<std::string, std::uint32_t> closings_;              ///< of each consumer, during its present suspension
   Instant next_search_;

@@ -16,7 +16,7 @@ namespace starling::sites {
 
 struct Sites::State {
   State(LocalSite& own_feed, std::uint64_t boot_nonce, homes::Drain drain)
-      : local(own_feed), homes(local, boot_nonce, std::move(drain)), links(local, homes), maintenance(local) {}
+      : local(own_feed), homes(local, boot_nonce, std::move(drain)), links(local, homes), maintenance(local, homes) {}
 
   /// Runs a command, which gets the callback that answers its client.
   template <class Reply>

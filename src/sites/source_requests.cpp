@@ -8,6 +8,7 @@
 #include "sites/commands/collisions.hpp"
 #include "sites/compare/digests.hpp"
 #include "sites/pull/link.hpp"
+#include "sites/runner/calls.hpp"
 
 namespace starling::sites {
 namespace {
@@ -88,6 +89,15 @@ void answer_chunk(Runner& runner, const Caller&, const wire::SiteChunk& request,
   read_chunk(runner, *key, 0, then);
 }
 
+template <class Request>
+void relay(Runner& runner, const Caller&, wire::Relayed<Request> relayed, Callback<typename Request::Reply> then) {
+  const bool is_valid = !relayed.path.empty() && relayed.path.size() <= wire::site_hops_max;
+  const ring::Link* link = is_valid ? runner.ring().policy().sites.find_link(relayed.path.front()) : nullptr;
+  if (link == nullptr) return then(fail(ErrorCode::unavailable, "a site on the way has no link from the next one"));
+  if constexpr (std::same_as<Request, wire::SiteHello>) relayed.request.subscribe = false;
+  call_along(runner, {port::endpoint_of(*link), relayed.path}, relayed.request, std::move(then), /*retries=*/0);
+}
+
 }  // namespace
 
 void serve_source_requests(LocalSite& local) {
@@ -96,6 +106,10 @@ void serve_source_requests(LocalSite& local) {
   local.serve_sites<wire::SiteDigests>([&local](const Caller&, const wire::SiteDigests& request, auto then) {
     read_digests(local.runner(), request, std::move(then));
   });
+  serve_digests(local.runner());
+  local.serve_sites<wire::Relayed<wire::SiteHello>>(std::bind_front(relay<wire::SiteHello>, std::ref(local.runner())));
+  local.serve_sites<wire::Relayed<wire::SiteDigests>>(
+      std::bind_front(relay<wire::SiteDigests>, std::ref(local.runner())));
 }
 
 }  // namespace starling::sites

@@ -58,6 +58,8 @@ struct SiteChangesReply {
   std::uint64_t version_max{};
   /// The answering node has never seen the caller suspended. A position then expires only if writes were lost.
   bool has_kept_deletes{};
+  /// Some replica has been running since then, so the site has not been rolled back meanwhile. 0: unknown.
+  std::uint64_t running_since_ms{};
 };
 /// Reads the changes of some partitions. Earlier ones have priority if the reply cannot hold all.
 struct SiteChanges {
@@ -92,6 +94,7 @@ struct FindNamesReply {
   std::vector<FoundNames> partitions;  ///< for the first searches, at least one; the others are postponed
   std::uint64_t write_stamp{};         ///< from before the searches
   std::uint64_t highest_round{};       ///< from after them; it bounds the versions of the registers that were swept
+  std::uint64_t running_since_ms{};    ///< of this process; 0: unknown
 };
 /// Sent between the members of one cluster.
 struct FindNames {

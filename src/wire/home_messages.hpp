@@ -13,11 +13,12 @@
 namespace starling::wire {
 
 struct SiteHomesReply {
-  Bytes homes;                 ///< empty if they have the hash `known`
-  Epoch epoch;                 ///< of a ring that has them
-  std::uint64_t time_ms{};     ///< has certainly passed at the source
-  std::uint64_t latest_ms{};   ///< has certainly not; 0: unknown
-  std::uint64_t crossed_ms{};  ///< of its ring::Failover
+  Bytes homes;                     ///< empty if they have the hash `known`
+  Epoch epoch;                     ///< of a ring that has them
+  std::uint64_t time_ms{};         ///< has certainly passed at the source
+  std::uint64_t latest_ms{};       ///< has certainly not; 0: unknown
+  std::uint64_t crossed_ms{};      ///< of its ring::Failover
+  std::uint64_t pending_resume{};  ///< the id of the caller's ring::DeferredResume there
 };
 /// Returns the homes of another site, after a ring::HomesChange if there is one. Only a consumer may change them.
 struct SiteHomes {

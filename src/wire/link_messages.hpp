@@ -51,8 +51,11 @@ struct WriteDigest {
   ActorId actor;
   std::uint64_t n{};
   std::uint64_t hlc{};
-  bool hidden{};   ///< it has expired, or lost to an overwrite
-  bool is_kept{};  ///< it neither beats an overwrite, nor loses to one
+  bool hidden{};      ///< it has expired, or lost to an overwrite
+  bool is_kept{};     ///< it neither beats an overwrite, nor loses to one
+  bool is_awaited{};  ///< it has expired, but one of SiteDigests::standbys may have extended it
+  ActorId toucher{};  ///< with the next, the dot of the touch that extends it most, if any does
+  std::uint64_t touch_n{};
   friend bool operator==(const WriteDigest&, const WriteDigest&) = default;
 };
 /// A client's key or item that has a value, as a majority of its replicas shows it.
@@ -72,9 +75,25 @@ struct SiteDigestsReply {
 struct SiteDigests {
   using Reply = SiteDigestsReply;
   PartitionId partition;
-  Bytes ranges;         ///< format::encode_ranges()
-  std::uint64_t sum{};  ///< of the caller's own digests in them
-  bool with_hidden{};   ///< also lists the values that are stored, and that no client sees
+  Bytes ranges;                       ///< format::encode_ranges()
+  std::uint64_t sum{};                ///< of the caller's own digests in them
+  bool with_hidden{};                 ///< also lists the values that are stored, and that no client sees
+  std::vector<ClusterId> standbys{};  ///< consumers of the site that answers
+};
+
+/// Asks a site to pass a SiteHello or SiteDigests on to one of its sources. The caller need not be a consumer.
+template <class Request>
+struct Relayed {
+  using Reply = Request::Reply;
+  std::vector<ClusterId> path;  ///< each site pulls from the next, and the last one answers
+  Request request{};
+};
+
+/// Concludes the resume that a source has left to its consumer (SiteHomesReply::pending_resume).
+struct SiteCompared {
+  using Reply = Acknowledged;
+  std::uint64_t resume{};
+  std::string objection{};  ///< as in ring::DeferredResume
 };
 
 struct LinkProgressReply {

@@ -22,7 +22,8 @@ struct SiteMessage
                    ConsumerConfirmed, Acknowledged, LinkDelivered, AwaitWrite, SiteChanges, SiteChangesReply, FindNames,
                    FindNamesReply, SiteHomes, SiteHomesReply, AtomicBuckets, AtomicBucketsReply, CopyProgress,
                    CopyProgressReply, SiteHello, SiteHelloReply, SiteChunk, SiteChunkReply, SiteDigests,
-                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync, LinkResyncReply, DrainWrites> {
+                   SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync, LinkResyncReply, DrainWrites,
+                   Relayed<SiteHello>, Relayed<SiteDigests>, SiteCompared> {
   using variant::variant;
   SiteMessage();
   SiteMessage(const SiteMessage&);
@@ -36,6 +37,7 @@ struct SiteMessage
 ///
 /// 2: copies carry their receipts, a home drains its writes before it stops, and errors name their key in a field.
 /// Digests can list hidden values. A site tells its latest time, its last failover, and the sites that it serves.
+/// It relays the requests of a comparison, and may leave one to its consumer.
 inline constexpr Version site_version = 2;
 inline constexpr Version oldest_site_version = 1;
 

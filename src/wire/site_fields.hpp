@@ -29,7 +29,7 @@ auto fields(Of<Confirmation> auto& m) {
   return list(m.partition, m.seen, m.delivered_ms, m.bytes_left, m.delivered_at, since(2, m.extensions));
 }
 auto fields(Of<Neighbours::Upstream> auto& m) { return std::tie(m.site, m.hops); }
-auto fields(Of<Neighbours> auto& m) { return std::tie(m.served, m.upstream); }
+auto fields(Of<Neighbours> auto& m) { return std::tie(m.served, m.upstream, m.paused); }
 constexpr MessageKind kind(Type<SiteCheckpointReply>) { return {3, "site_checkpoint_reply"}; }
 auto fields(Of<SiteCheckpointReply> auto& m) { return list(m.time_ms, m.began, m.partitions, since(2, m.neighbours)); }
 constexpr MessageKind kind(Type<SiteCheckpoint>) { return {2, "site_checkpoint"}; }
@@ -81,7 +81,8 @@ auto fields(Of<PartitionChanges> auto& m) {
 }
 constexpr MessageKind kind(Type<SiteChangesReply>) { return {17, "site_changes_reply"}; }
 auto fields(Of<SiteChangesReply> auto& m) {
-  return list(m.partitions, m.time_ms, m.epoch, m.version_max, since(2, m.has_kept_deletes));
+  return list(m.partitions, m.time_ms, m.epoch, m.version_max, since(2, m.has_kept_deletes),
+              since(2, m.running_since_ms));
 }
 constexpr MessageKind kind(Type<SiteChanges>) { return {16, "site_changes"}; }
 auto fields(Of<SiteChanges> auto& m) { return std::tie(m.partitions, m.filter, m.bytes_max, m.wait); }
@@ -92,7 +93,9 @@ auto fields(Of<FoundNames> auto& m) {
   return std::tie(m.error, m.keys, m.complete_to, m.seen, m.lacks_deletes, m.holds_unsettled);
 }
 constexpr MessageKind kind(Type<FindNamesReply>) { return {19, "find_names_reply"}; }
-auto fields(Of<FindNamesReply> auto& m) { return std::tie(m.partitions, m.write_stamp, m.highest_round); }
+auto fields(Of<FindNamesReply> auto& m) {
+  return list(m.partitions, m.write_stamp, m.highest_round, since(2, m.running_since_ms));
+}
 constexpr MessageKind kind(Type<FindNames>) { return {18, "find_names"}; }
 auto fields(Of<FindNames> auto& m) { return std::tie(m.searches, m.filter); }
 
@@ -100,7 +103,7 @@ auto fields(Of<FindNames> auto& m) { return std::tie(m.searches, m.filter); }
 
 constexpr MessageKind kind(Type<SiteHomesReply>) { return {21, "site_homes_reply"}; }
 auto fields(Of<SiteHomesReply> auto& m) {
-  return list(m.homes, m.epoch, m.time_ms, since(2, m.latest_ms), since(2, m.crossed_ms));
+  return list(m.homes, m.epoch, m.time_ms, since(2, m.latest_ms), since(2, m.crossed_ms), since(2, m.pending_resume));
 }
 constexpr MessageKind kind(Type<SiteHomes>) { return {20, "site_homes"}; }
 auto fields(Of<SiteHomes> auto& m) { return list(m.known, m.homes, m.expected, m.adds_link, since(2, m.crossed_ms)); }
@@ -131,12 +134,23 @@ constexpr MessageKind kind(Type<SiteChunkReply>) { return {29, "site_chunk_reply
 auto fields(Of<SiteChunkReply> auto& m) { return std::tie(m.chunk, m.compressed); }
 constexpr MessageKind kind(Type<SiteChunk>) { return {28, "site_chunk"}; }
 auto fields(Of<SiteChunk> auto& m) { return std::tie(m.key); }
-auto fields(Of<WriteDigest> auto& m) { return list(m.actor, m.n, m.hlc, since(2, m.hidden), since(2, m.is_kept)); }
+auto fields(Of<WriteDigest> auto& m) {
+  return list(m.actor, m.n, m.hlc, since(2, m.hidden), since(2, m.is_kept), since(2, m.is_awaited), since(2, m.toucher),
+              since(2, m.touch_n));
+}
 auto fields(Of<RowDigest> auto& m) { return std::tie(m.key, m.content, m.writes); }
 constexpr MessageKind kind(Type<SiteDigestsReply>) { return {31, "site_digests_reply"}; }
 auto fields(Of<SiteDigestsReply> auto& m) { return std::tie(m.rows, m.reached, m.matches); }
 constexpr MessageKind kind(Type<SiteDigests>) { return {30, "site_digests"}; }
-auto fields(Of<SiteDigests> auto& m) { return list(m.partition, m.ranges, m.sum, since(2, m.with_hidden)); }
+auto fields(Of<SiteDigests> auto& m) {
+  return list(m.partition, m.ranges, m.sum, since(2, m.with_hidden), since(2, m.standbys));
+}
+constexpr MessageKind kind(Type<Relayed<SiteHello>>) { return {37, "relayed_hello", 2}; }
+auto fields(Of<Relayed<SiteHello>> auto& m) { return std::tie(m.path, m.request); }
+constexpr MessageKind kind(Type<Relayed<SiteDigests>>) { return {38, "relayed_digests", 2}; }
+auto fields(Of<Relayed<SiteDigests>> auto& m) { return std::tie(m.path, m.request); }
+constexpr MessageKind kind(Type<SiteCompared>) { return {39, "site_compared", 2}; }
+auto fields(Of<SiteCompared> auto& m) { return std::tie(m.resume, m.objection); }
 constexpr MessageKind kind(Type<LinkProgressReply>) { return {33, "link_progress_reply"}; }
 auto fields(Of<LinkProgressReply> auto& m) { return list(m.now, m.partitions, m.problem, m.refused, since(2, m.key)); }
 constexpr MessageKind kind(Type<LinkProgress>) { return {32, "link_progress"}; }

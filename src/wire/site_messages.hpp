@@ -136,6 +136,7 @@ struct Neighbours {
   };
   std::vector<ClusterId> served{};   ///< the sites that may pull from it at present
   std::vector<Upstream> upstream{};  ///< the sites whose writes reach it
+  std::vector<ClusterId> paused{};   ///< the sources of its paused links
 };
 
 struct SiteCheckpointReply {

@@ -531,6 +531,8 @@ TEST_CASE_FIXTURE(PullScene, "a source answers every damaged request, and goes o
       wire::SiteCheckpoint{{{.seen = dots}, {.partition = {1}}}},
       wire::SiteChunk{format::large::key_of_chunk({{1}, 2}, 0).bytes},
       wire::SiteDigests{{}, format::encode_ranges({{Token{0}, Token{1000}}})},
+      wire::Relayed<wire::SiteHello>{{ClusterId{1}}},
+      wire::SiteCompared{1, "a loss"},
       wire::SiteChanges{{{}, {PartitionId{1}, "position"}}},
       wire::ReplicaSurvey{{{}}}};
   std::size_t unanswered = 0;

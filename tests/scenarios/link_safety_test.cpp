@@ -9,7 +9,7 @@ namespace {
 using Change = ring::SitesChange::Kind;
 
 struct SafetyScene : PullScene {
-  explicit SafetyScene(std::size_t count = 2) : PullScene(4, count) {}
+  explicit SafetyScene(std::size_t count = 2, std::size_t hosts = 3) : PullScene(4, count, hosts) {}
 
   /// Each of these returns the refusal, or nothing.
   std::string add(Route route, bool force = false) {
@@ -17,8 +17,20 @@ struct SafetyScene : PullScene {
         .name = Wan::name_of(route.from), .endpoint = Wan::endpoint_of(route.from), .force = force};
     return refusal_in(ask(route.to, add));
   }
-  std::string resume(SiteIndex at, bool force = false) {
-    return refusal_in(ask(at, port::LinkResumeRequest{.name = Wan::name_of(1 - at), .force = force}));
+  std::string resume(SiteIndex at, bool force = false) { return resume_with(at, 1 - at, force); }
+  std::string resume_with(SiteIndex at, SiteIndex other, bool force = false) {
+    return refusal_in(ask(at, port::LinkResumeRequest{.name = name_at(at, other), .force = force}));
+  }
+  /// Returns the warning of a resume that succeeds.
+  std::string resume_warning(SiteIndex at, SiteIndex other) {
+    return request<port::PolicyReply>(at, port::LinkResumeRequest{.name = name_at(at, other)}).value().warnings.at(0);
+  }
+  bool warns(SiteIndex at, std::string_view text) {
+    return std::ranges::any_of(request<port::StatusReply>(at, port::StatusRequest{}).value().warnings,
+                               [&](const std::string& warning) { return warning.contains(text); });
+  }
+  void link_cycle() {
+    for (const Route route : {Route{0, 1}, Route{1, 2}, Route{2, 0}}) REQUIRE(link(route));
   }
   static std::string refusal_in(const Result<port::ClientReply>& reply) { return reply ? "" : reply.error().message; }
 
@@ -180,15 +192,213 @@ TEST_CASE("a resume at either site stops if the idle one has deleted or replaced
   }
 }
 
-TEST_CASE_FIXTURE(SafetyScene, "a link to a site that does not answer is resumed in time") {
+TEST_CASE_FIXTURE(SafetyScene, "a link to a site that does not answer is resumed once that is back") {
+  link_all();
+  fill(0, 10, 10);
+  wait_all();
+  change(0, Change::pause, 1);
+  erase(0, 3);
+  isolate(1);
+  const Instant began = now();
+  CHECK(resume_warning(0, 1).contains("continues by itself"));
+  CHECK(now() < began + 10s);
+  run_for(1min);
+  CHECK(warns(0, "once the sites have been compared"));
+  mend_all();
+  wait_all();
+  CHECK(held(1, 10) == 7);
+  CHECK(problems() == "");
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "unless that site has deleted the other's values meanwhile") {
+  link_all();
+  fill(0, 10, 10);
+  wait_all();
+  SiteIndex at = 0;
+  SUBCASE("resumed at the active site") {}
+  SUBCASE("resumed at the idle site") { at = 1; }
+  change(at, Change::pause, 1 - at);
+  run_for(3s);
+  isolate(1);
+  erase(1, 3);
+  CHECK(resume(at) == "");
+  kill(at);
+  world(at).start_all();
+  mend_all();
+  run_for(1min);
+  CHECK(held(0, 10) == 10);
+  CHECK(warns(at, "would delete 3"));
+  CHECK(resume(at).contains("would delete 3"));
+  CHECK(resume(at, /*force=*/true) == "");
+  wait_all();
+  CHECK(held(0, 10) == 7);
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a new suspension ends a resume that is still pending") {
   link_all();
   change(0, Change::pause, 1);
   isolate(1);
-  const Instant began = now();
-  const auto resumed = request<port::PolicyReply>(0, port::LinkResumeRequest{.name = Wan::name_of(1)});
-  CHECK(resumed.value().warnings.at(0).contains("could not be compared"));
-  CHECK(now() < began + 10s);
-  CHECK(noticed(0, port::NoticeKind::resumed_unchecked) == 1);
+  CHECK(resume(0) == "");
+  change(0, Change::pause, 1);
+  mend_all();
+  run_for(1min);
+  CHECK(warns(0, "is paused"));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "the source of a one-way link lets its sink compare the sites") {
+  fill(0, 20, 10);
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  change(0, Change::pause, 1);
+  erase(0, 5);
+  CHECK(resume(0) == "");
+  REQUIRE(wait({0, 1}));
+  CHECK(held(1, 20) == 15);
+
+  // The migration ends, and the old cluster is emptied.
+  REQUIRE(ask(1, port::PromoteRequest{.all = true}));
+  change(0, Change::pause, 1);
+  run_for(3s);
+  erase(0, 20);
+  for (int attempt = 0; attempt < 2; ++attempt) CHECK(resume(0).contains("would delete 15"));
+  isolate(1);
+  CHECK(resume_warning(0, 1).contains("continues by itself"));
+  mend_all();
+  run_for(1min);
+  CHECK(warns(0, "would delete 15"));
+  CHECK(held(1, 20) == 15);
+  CHECK(resume(0, /*force=*/true) == "");
+  REQUIRE(wait({0, 1}));
+  CHECK(held(1, 20) == 0);
+}
+
+TEST_CASE("a resume in a cycle stops for the values of any site, but not for that site's own deletes") {
+  for (const SiteIndex at : {0, 1})
+    for (const SiteIndex writer : {1, 2})
+      for (const SiteIndex remover : {0, 1, 2}) {
+        if (remover != 0 && remover < writer) continue;  // it does not get the values
+        INFO("resumed at ", at, ", written at ", writer, ", deleted at ", remover);
+        SafetyScene scene(3);
+        scene.link_cycle();
+        scene.change(at, Change::pause, 1 - at);
+        scene.run_for(3s);
+        scene.fill(writer, 10, 10);
+        scene.run_for(10s);
+        scene.erase(remover, 3);
+        scene.run_for(10s);
+        const std::string refusal = scene.resume_with(at, 1 - at);
+        CHECK_MESSAGE((remover == writer ? refusal.empty() : refusal.contains("would delete 3")), refusal);
+        scene.run_for(20s);
+        CHECK(scene.held(writer, 10) == (remover == writer ? 7 : 10));
+      }
+}
+
+TEST_CASE("a resume stops for the values of a third site that the link would reach") {
+  const std::vector<std::vector<Route>> layouts{{{0, 1}, {1, 0}, {1, 2}, {2, 1}},
+                                                {{0, 1}, {1, 0}, {1, 2}, {2, 1}, {0, 2}, {2, 0}}};
+  for (const std::vector<Route>& layout : layouts)
+    for (const SiteIndex at : {0, 1})
+      for (const bool is_cut : {false, true}) {
+        INFO(layout.size(), " links, resumed at ", at, std::string(is_cut ? ", with the third site cut off" : ""));
+        SafetyScene scene(3);
+        for (const Route route : layout) REQUIRE(scene.link(route));
+        scene.fill(2, 10, 10);
+        scene.run_for(10s);
+        scene.change(at, Change::pause, 1 - at);
+        if (layout.size() > 4) scene.change(2, Change::pause, 0);
+        scene.run_for(3s);
+        scene.erase(0, 3);
+        if (is_cut) scene.isolate(2);
+        const std::string refusal = scene.resume_with(at, 1 - at);
+        scene.run_for(1min);
+        scene.mend_all();
+        scene.run_for(1min);
+        CHECK((is_cut ? scene.warns(at, "would delete 3") : refusal.contains("would delete 3")));
+        CHECK(scene.held(2, 10) == 10);
+      }
+}
+
+TEST_CASE("a resume waits for a third site that is down, if only that can tell what it would lose") {
+  for (const bool is_deleted : {false, true}) {
+    CAPTURE(is_deleted);
+    SafetyScene scene(3);
+    scene.link_all();
+    scene.fill(2, 10, 10, 10);
+    scene.wait_all();
+    scene.change(0, Change::pause, 1);
+    scene.cut({2, 1});
+    scene.run_for(3s);
+    scene.fill(2, 3, 10);
+    scene.run_for(5s);
+    scene.change(0, Change::pause, 2);
+    scene.kill(2);
+    if (is_deleted) scene.erase(0, 3);
+    CHECK(scene.resume_warning(0, 1).contains("continues by itself"));
+    scene.run_for(1min);
+    scene.mend_all();
+    scene.world(2).start_all();
+    scene.run_for(1min);
+    CHECK(scene.warns(0, "would delete 3") == is_deleted);
+    CHECK(scene.held(2, 3) == 3);
+    if (!is_deleted) CHECK(scene.wait({0, 1}));
+  }
+}
+
+TEST_CASE("a resume does not stop for the sessions that have ended while the last site of a chain was down") {
+  SafetyScene scene(3);
+  for (const Route route : {Route{0, 1}, Route{1, 2}}) REQUIRE(scene.link(route));
+  scene.begin_session(0);
+  scene.run_for(10s);
+  scene.kill(2);
+  scene.change(0, Change::pause, 1);
+  scene.run_for(3s);
+  scene.erase(0, 1);
+  scene.run_for(1min);
+  CHECK(scene.resume(0) == "");
+  CHECK(scene.wait({0, 1}));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a resume stops for the values that a touch at the other site has ended") {
+  link_all();
+  fill(1, 3, 10);
+  wait_all();
+  change(0, Change::pause, 1);
+  run_for(3s);
+  for (std::size_t key = 0; key < 3; ++key) REQUIRE(ask(0, port::TouchRequest{named(key), 1000}));
+  run_for(15s);
+  CHECK(resume(0).contains("would delete 3"));
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a promotion waits for a resume that is just being compared") {
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  change(1, Change::pause, 0);
+  isolate(1);
+  CHECK(resume(1) == "");
+  mend_all();
+  CHECK_FALSE(request<port::PromoteReply>(1, port::PromoteRequest{.all = true}).value().forced);
+}
+
+TEST_CASE("a resume does not stop for what two other sites do to each other over a running link") {
+  SafetyScene scene(3);
+  scene.link_all();
+  scene.fill(2, 10, 10);
+  scene.wait_all();
+  scene.change(1, Change::pause, 0);
+  scene.change(1, Change::pause, 2);
+  scene.cut({0, 2});
+  scene.erase(0, 3);
+  CHECK(scene.resume_with(1, 0) == "");
+}
+
+TEST_CASE_FIXTURE(SafetyScene, "a new link does not bring an expiry to a site that has extended the value since") {
+  REQUIRE(link({0, 1}));
+  fill(0, 10, 10, 1);
+  begin_session(0);
+  REQUIRE(wait({0, 1}));
+  separate();
+  extend_session(1);
+  run_for(3min);
+  REQUIRE_FALSE(is_stored(0, 0));
+  CHECK(add({0, 1}).contains("would delete 1"));
 }
 
 TEST_CASE("a link that has compared only a sample says so") {
@@ -338,30 +548,40 @@ TEST_CASE("so does every site that the touch does not reach directly, and other 
 }
 
 TEST_CASE("a link from one standby does not bring its expiries to another that has extended the values") {
-  for (const bool is_cut : {false, true}) {
-    CAPTURE(is_cut);
+  for (const int variant : {0, 1, 2, 3}) {
+    CAPTURE(variant);
+    const bool is_cut = variant % 2 == 1;
     SafetyScene scene(3);
     for (const Route route : {Route{0, 1}, Route{0, 2}}) REQUIRE(scene.link(route));
     scene.begin_session(0);
     scene.run_for(10s);
     if (is_cut) scene.isolate(1);
     scene.extend_session(1);
+    if (variant >= 2) REQUIRE(scene.ask(0, port::PutRequest{.key = scene.named(0), .value = "a sibling"}));
     scene.run_for(3min);
-    REQUIRE_FALSE(scene.is_stored(2, 0));
-    CHECK(scene.add({2, 0}).contains(is_cut ? "would delete 1" : "has extended values"));
+    CHECK(scene.add({2, 0}).contains(variant >= 2 ? "replace 1" : "would delete 1"));
     scene.mend_all();
     scene.run_for(30s);
-    CHECK(scene.held(1, 1) == 1);
+    CHECK(scene.held(1, 1) == (variant >= 2 ? 2 : 1));
   }
 }
 
-TEST_CASE("a resume in a cycle says that it has not compared the sites") {
-  SafetyScene scene(3);
-  for (const Route route : {Route{0, 1}, Route{1, 2}, Route{2, 0}}) REQUIRE(scene.link(route));
-  scene.change(0, Change::pause, 1);
-  const std::string consumer = scene.world(0).host(0).policy()->sites.consumers.at(0).name;
-  const auto resumed = scene.request<port::PolicyReply>(0, port::LinkResumeRequest{.name = consumer});
-  CHECK(resumed.value().warnings.at(0).contains("could not be compared"));
+TEST_CASE("expired values that no standby has extended stop no link, whichever node is asked") {
+  SafetyScene scene(3, /*hosts=*/5);
+  REQUIRE(scene.link({1, 2}));
+  scene.fill(0, 100, 10, 20);
+  for (HostIndex host = 0; host < 5; ++host) {
+    REQUIRE(scene.link({0, 1}));
+    for (std::size_t key = 0; key < 20; ++key) scene.begin_session(0, key);
+    scene.run_for(10s);
+    scene.separate();
+    scene.erase(0, 20);
+    scene.run_for(25s);  // site 1 has not removed them yet
+    const port::LinkAddRequest add{.name = Wan::name_of(0), .endpoint = Wan::endpoint_of(0)};
+    const auto added = scene.world(1).ask(host, add).value();
+    const auto* failure = std::get_if<port::Failure>(&added);
+    CHECK_MESSAGE(failure == nullptr, (failure != nullptr ? failure->error.message : ""));
+  }
 }
 
 TEST_CASE("the last site of a chain keeps a session that the first has extended during a cut") {

@@ -35,6 +35,7 @@ void add_entries(std::string_view noun, const auto& before, const auto& after, c
 }
 
 std::string_view suspension_of(const auto& entry) {
+  if (entry.resume.is_pending()) return " resuming";
   return entry.paused ? " paused" : entry.suspended ? " suspended" : "";
 }
 

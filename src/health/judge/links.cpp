@@ -61,7 +61,13 @@ port::LinkStatus unreported_link(const auto& entry, port::LinkStatus::Direction 
   port::LinkStatus link{.name = entry.name, .direction = direction, .cluster = entry.cluster};
   link.suspended = entry.suspended;
   link.partitions_unreported = ring.partitions();
-  if (entry.suspended) link.state = entry.paused ? port::LinkStatus::State::paused : port::LinkStatus::State::suspended;
+  if (entry.suspended) link.state = port::LinkStatus::State::suspended;
+  if (entry.resume.is_pending())
+    link.problem = "it resumes once the sites have been compared. If that takes long, 'kvcli link resume " +
+                   entry.name + "' says why";
+  else if (entry.paused)
+    link.state = port::LinkStatus::State::paused;
+  link.objection = entry.resume.objection;
   return link;
 }
 

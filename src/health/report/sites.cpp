@@ -30,6 +30,8 @@ std::string lag_cause(const port::LinkStatus& link) {
 /// Returns the rest of a sentence about the link, or nothing if it works.
 std::string link_fault(const port::LinkStatus& link) {
   using State = port::LinkStatus::State;
+  if (!link.objection.empty())
+    return fmt::format("stays paused: {}. 'kvcli link resume {}' compares the sites again", link.objection, link.name);
   if (link.state == State::paused) return fmt::format("is paused: 'kvcli link resume {}' continues it", link.name);
   if (link.state == State::refused) return "has stopped: " + link.problem;
   if (link.suspended) return "is suspended until it has caught up, so no tombstone waits for it: " + lag_cause(link);

@@ -65,13 +65,13 @@ Fault site_rollback(LinkedWorlds& worlds, bool is_declared) {
 }
 
 Fault suspension(LinkedWorlds& worlds, SiteIndex other) {
-  const auto order = [&worlds, other](ring::SitesChange::Kind kind, World& world) {
-    worlds.change(world.config().site, kind, other, [](const Result<>&) {});
-  };
-  return {.what = fmt::format("an operator suspends site {}", other),
-          .mended = "the operator resumes it",
-          .begin = std::bind_front(order, ring::SitesChange::Kind::pause),
-          .end = std::bind_front(order, ring::SitesChange::Kind::resume)};
+  const LinkedWorlds::Done ignore = [](const Result<>&) {};
+  return {
+      .what = fmt::format("an operator suspends site {}", other),
+      .mended = "the operator resumes it",
+      .begin = [=, &worlds](
+                   World& world) { worlds.change(world.config().site, ring::SitesChange::Kind::pause, other, ignore); },
+      .end = [=, &worlds](World& world) { worlds.resume(world.config().site, other, ignore); }};
 }
 
 Fault promotion(const SiteTerrain& terrain, bool force) {

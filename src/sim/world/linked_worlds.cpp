@@ -78,6 +78,14 @@ void LinkedWorlds::change(SiteIndex site, ring::SitesChange::Kind kind, SiteInde
   command(site, port::PolicyRequest{ring::policy_change({.kind = kind, .name = name_at(site, other)})}, done);
 }
 
+void LinkedWorlds::resume(SiteIndex site, SiteIndex other, const Done& done) {
+  const std::string name = name_at(site, other);
+  command(site, port::LinkResumeRequest{.name = name}, [=, this](const Result<>& resumed) {
+    if (resumed || resumed.error().code != ErrorCode::invalid) return done(resumed);
+    command(site, port::LinkResumeRequest{.name = name, .force = true}, done);
+  });
+}
+
 void LinkedWorlds::add(Route route, const Done& done) {
   if (linkage_.links.insert(route).second)
     for (const bool counts_suspended : {true, false}) watch_link(route, counts_suspended, std::nullopt);

@@ -42,11 +42,15 @@ class LinkedWorlds {
   void command(SiteIndex site, port::ClientRequest request, const Done& done);
   /// Pauses, resumes, suspends or removes the link and the consumer that `site` has for `other`.
   void change(SiteIndex site, ring::SitesChange::Kind kind, SiteIndex other, const Done& done);
+  /// Runs `link resume`, and repeats it with --force if it stops.
+  void resume(SiteIndex site, SiteIndex other, const Done& done);
   /// These run `link add --force` and `link remove --direction from` at the sink.
   void add(Route route, const Done& done);
   void remove(Route route, const Done& done);
   /// Runs `link wait` at one end of the link. It fails at the deadline.
   void wait(Route route, SiteIndex at, Instant deadline, const Done& done);
+  /// Returns the name that `site` has for `other`. A pure source has chosen it by itself.
+  std::string name_at(SiteIndex site, SiteIndex other);
   /// Returns whether all ready nodes at both ends know of the link.
   bool is_known_to_all(Route route);
   /// Resumes all that an operator has suspended, and runs the worlds meanwhile.
@@ -66,8 +70,6 @@ class LinkedWorlds {
   void roll_back(const Snapshot& snapshot);
 
  private:
-  /// Returns the name that `site` has for `other`. A pure source has chosen it by itself.
-  std::string name_at(SiteIndex site, SiteIndex other);
   void continue_wait(Linkage::Period period, SiteIndex at, Bytes cursor, const Done& done);
   /// Keeps Linkage::awaited or `pulled` up to date. `current` is the index of the route's period there.
   void watch_link(Route route, bool counts_suspended, std::optional<std::size_t> current);

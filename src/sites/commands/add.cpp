@@ -97,8 +97,6 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
     if (request_.update) return subscribe({});
     const bool has_link = sites().find_link(source_.id) != nullptr;
     if (has_link && !hello.consumer.empty()) return plan_homes();
-    its_seen_ = hello.seen;
-    its_neighbours_ = hello.neighbours;
     // Linked sites share all actors, and were checked for collisions when their first link was added.
     if (!has_link && sites().find_consumer(source_.id) != nullptr) return count_losses(true);
     check_for_collisions(local_, source_, hello.seen, on_success(&LinkAddition::count_losses));
@@ -122,18 +120,15 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
           "the two clusters have data of the same origin, of which only a sample was compared: run 'kvcli link verify' "
           "once the link has caught up");
     if (request_.force) return plan_homes();
-    check_losses(local_,
-                 {.other = source_,
-                  .its_seen = std::move(its_seen_),
-                  .its_neighbours = its_neighbours_,
-                  .is_new = true,
-                  .pulls = true,
-                  .scan_time = loss_scan_time},
-                 on_success(&LinkAddition::on_counted));
+    check_losses(local_, {.other = source_, .is_new = true, .pulls = true, .scan_time = loss_scan_time},
+                 std::bind_front(&LinkAddition::on_counted, shared_from_this()));
   }
 
-  void on_counted(const Warnings& warnings) {
-    reply_.warnings.insert(reply_.warnings.end(), warnings.begin(), warnings.end());
+  void on_counted(const Result<LossReport>& losses) {
+    if (!losses)
+      return refuse({losses.error().code, losses.error().message + ". To link without a comparison, add --force"});
+    if (!losses->objection.empty()) return refuse({ErrorCode::invalid, losses->refusal()});
+    reply_.warnings.append_range(losses->warnings);
     plan_homes();
   }
 
@@ -176,8 +171,6 @@ class LinkAddition : public std::enable_shared_from_this<LinkAddition> {
   homes::Source source_;
   Callback<port::LinkAddReply> then_;
   std::vector<std::string> members_;
-  std::vector<wire::PartitionDots> its_seen_;
-  std::optional<wire::Neighbours> its_neighbours_;
   homes::Plan planned_;
   port::LinkAddReply reply_;
 };

@@ -76,7 +76,7 @@ void compare_writes(Runner& runner, const homes::Source& source, Spans related, 
               "directories, so a link would lose some: link an empty cluster instead, and bring over what it needs of "
               "this one's data with 'kvcli export' and 'kvcli import'"));
   };
-  walk_digests(runner, {source.endpoint, source.id, std::move(related), visit}, on_walked);
+  walk_digests(runner, {sides_of_link(source.endpoint, source.id), std::move(related), visit}, on_walked);
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,20 +11,28 @@ namespace starling::sites {
 /// A link that is about to start carrying writes.
 struct LinkStart {
   homes::Source other;
-  std::vector<wire::PartitionDots> its_seen;  ///< see survey_all()
-  std::optional<wire::Neighbours> its_neighbours{};
   bool is_new{};         ///< it is being added, and not resumed
   bool pulls{};          ///< this site begins to pull
   bool serves{};         ///< the other one does
+  bool is_for_other{};   ///< the other site's operator reads the report
   Duration scan_time{};  ///< of large clusters, only a sample is compared
 };
 
-using Warnings = std::vector<std::string>;
+inline constexpr const char* force_advice =
+    "If you want that, repeat the command with --force. Otherwise first export the keys that you need";
 
-/// Counts the plain values that the link would delete or replace: those that one site has, and that the other has seen
-/// but does not hold, or hides by a later overwrite. Fails with `invalid` and these numbers if the operator has to
-/// confirm that. It also does so if it cannot count what a consumer of this site would
-/// lose. Other errors mean that the sites could not be compared.
-void check_losses(LocalSite& local, LinkStart start, Callback<Warnings> then);
+struct LossReport {
+  std::string objection{};  ///< the loss that the operator has to confirm, if there is one. It names no key
+  std::string advice{};     ///< the sentences that follow it in a refusal
+  std::vector<std::string> warnings{};
+
+  std::string refusal() const { return objection + ". " + advice; }
+};
+
+/// Counts the plain values that the link would delete or replace, at its sink and at each site behind that: those that
+/// a site has, and that the link's source has seen but does not hold, or hides by a later overwrite. The copy at the
+/// site before it stands in for a site that cannot be asked. Fails if the link's two ends cannot be compared, or if
+/// the result depends on a site that does not answer at present.
+void check_losses(LocalSite& local, LinkStart start, Callback<LossReport> then);
 
 }  // namespace starling::sites

@@ -86,8 +86,7 @@ class Verifier : public std::enable_shared_from_this<Verifier> {
     const auto self = shared_from_this();
     compare_sites(
         runner_,
-        {.endpoint = port::endpoint_of(link_),
-         .site = link_.cluster,
+        {.sides = sides_of_link(port::endpoint_of(link_), link_.cluster),
          .spans = std::move(spans),
          .scan_time = verify_scan_time,
          .is_suspect = [](const Bytes&, const BothSites& both) { return both.here.content != both.there.content; },

@@ -75,7 +75,8 @@ Result<> check_direction(const Direction& direction, const ring::Sites& sites) {
   const ring::Link* link = direction.consumer ? nullptr : sites.find_link(direction.site);
   const ring::Consumer* consumer = direction.consumer ? sites.find_consumer(direction.site) : nullptr;
   if (link == nullptr && consumer == nullptr) return no_such_link(name);
-  if (link != nullptr ? link->paused : consumer->paused)
+  const auto stays_paused = [](const auto& entry) { return entry.paused && !entry.resume.is_pending(); };
+  if (link != nullptr ? stays_paused(*link) : stays_paused(*consumer))
     return fail(ErrorCode::invalid, fmt::format("the link {0} {1} is paused: run 'kvcli link resume {1}'",
                                                 direction.consumer ? "to" : "from", name));
   return {};

@@ -50,8 +50,7 @@ class Comparer : public std::enable_shared_from_this<Comparer> {
 
  private:
   void walk(Spans spans, decltype(DigestWalk::visit) visit, void (Comparer::*next)(const Spans&)) {
-    walk_digests(runner_,
-                 {comparison_.endpoint, comparison_.site, std::move(spans), std::move(visit), comparison_.with_hidden},
+    walk_digests(runner_, {comparison_.sides, std::move(spans), std::move(visit)},
                  [self = shared_from_this(), next](const Result<Spans>& rest) {
                    if (!rest) return self->then_(std::unexpected(rest.error()));
                    std::invoke(next, self, *rest);

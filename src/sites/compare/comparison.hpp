@@ -22,11 +22,9 @@ using ComparedKeys = std::map<Bytes, BothSites>;
 /// Under load, many keys differ for a moment. So a key that differs is only a *suspect*. It is compared again after the
 /// links have delivered, and counts only if neither site's state of it has changed meanwhile.
 struct Comparison {
-  port::SiteEndpoint endpoint;
-  ClusterId site;
+  DigestSides sides;
   Spans spans;
   Duration scan_time{};  ///< the spans that are left then are not compared
-  bool with_hidden{};
   /// Is called once for each key that either site has.
   std::function<bool(const Bytes& key, const BothSites&)> is_suspect{};
   int rechecks = 1;

@@ -18,7 +18,7 @@ class Walker : public std::enable_shared_from_this<Walker> {
       const Span span = std::move(walk_.spans.front());
       walk_.spans.pop_front();
       ++running_;
-      read_digest_pair(runner_, walk_.endpoint, walk_.site, span.partition, span.ranges, walk_.with_hidden,
+      read_digest_pair(runner_, walk_.sides, span.partition, span.ranges,
                        std::bind_front(&Walker::on_pair, shared_from_this(), span));
     }
     if (running_ > 0) return;

@@ -19,12 +19,10 @@ Spans all_partitions(const ring::Ring& ring);
 
 /// Reads the digests of both sites, in several spans at once.
 struct DigestWalk {
-  port::SiteEndpoint endpoint;
-  ClusterId site;
+  DigestSides sides;
   Spans spans;
   /// Takes each pair, and returns whether to begin further reads.
   std::function<bool(PartitionId, DigestPair)> visit;
-  bool with_hidden{};  ///< as in wire::SiteDigests
 };
 
 /// Runs the walk. `then` gets what is left of its spans, the begun ones first.

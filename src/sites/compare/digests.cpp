@@ -7,7 +7,7 @@
 #include "causal/compressed.hpp"
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
-#include "sites/runner/calls.hpp"
+#include "expiry/delivery_bound.hpp"
 
 namespace starling::sites {
 namespace {
@@ -24,8 +24,18 @@ Result<wire::RowDigest> digest_of_register(const port::BackupReply::Item& item, 
   return wire::RowDigest{item.key, hash_words(hash64(saved->value), saved->expires, saved->version, type)};
 }
 
+/// Returns the dot of the touch that extends the value most, or a zero dot.
+causal::Dot longest_touch(const causal::Object& row, const causal::Sibling& value) {
+  const std::uint64_t deadline = causal::deadline_of(row, value);
+  for (const causal::Sibling& one : row.siblings)
+    if (causal::touches(one, value.dot) && one.expires == deadline) return one.dot;
+  return {};
+}
+
 /// Returns a digest without a key for a row that no client can see. Each site removes expired values by itself.
-Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const port::View& view, bool with_hidden) {
+Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const port::View& view,
+                                  const wire::SiteDigests& request) {
+  const bool with_hidden = request.with_hidden;
   const ClusterTime& time = view.time;
   const ring::KeyKind kind = ring::classify(item.key);
   if (ring::is_register(kind) && !item.states.empty()) return digest_of_register(item, time);
@@ -35,7 +45,18 @@ Result<wire::RowDigest> digest_of(const port::BackupReply::Item& item, const por
   const auto key = ring::Key::from_bytes(item.key);
   const bool latest_bucket = with_hidden && key && view.ring.policy().defaults_of(key->bucket()).replace;
   const auto digest_of_write = [&](const causal::Sibling& value) {
-    return wire::WriteDigest{value.dot.actor, value.dot.n, value.hlc, false, !causal::competes(value, latest_bucket)};
+    const auto awaits = [&](ClusterId site) {
+      const ring::Consumer* standby = view.ring.policy().sites.find_consumer(site);
+      return key && standby != nullptr && expiry::awaits_consumer(view, *standby, *key, *state, value);
+    };
+    const causal::Dot touch = with_hidden ? longest_touch(*state, value) : causal::Dot();
+    return wire::WriteDigest{.actor = value.dot.actor,
+                             .n = value.dot.n,
+                             .hlc = value.hlc,
+                             .is_kept = !causal::competes(value, latest_bucket),
+                             .is_awaited = std::ranges::any_of(request.standbys, awaits),
+                             .toucher = touch.actor,
+                             .touch_n = touch.n};
   };
   wire::RowDigest digest;
   for (const auto& [index, deadline] : causal::visible(*state, time.earliest.unix_ms, /*latest_bucket=*/false)) {
@@ -74,11 +95,10 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
               .timeout = digest_page_timeout,
               .ranges = std::move(ranges),
               .compressed = true},
-        sum_(request.sum),
-        with_hidden_(request.with_hidden),
+        request_(request),
         // The second of two sites gets more, so that it can reach as far as the first.
-        rows_min_(sum_ == 0 ? digest_rows_min : 3 * digest_rows_min),
-        ends_at_(runner.now() + (sum_ == 0 ? 500ms : 1500ms)),
+        rows_min_(request.sum == 0 ? digest_rows_min : 3 * digest_rows_min),
+        ends_at_(runner.now() + (request.sum == 0 ? 500ms : 1500ms)),
         then_(std::move(then)) {}
 
   void read_page() {
@@ -91,13 +111,13 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
       return runner_.after(200ms, std::bind_front(&DigestScan::read_page, shared_from_this()));
     if (!page) return then_(std::unexpected(page.error()));
     for (const port::BackupReply::Item& item : page->items) {
-      auto digest = digest_of(item, runner_.view(), with_hidden_);
+      auto digest = digest_of(item, runner_.view(), request_);
       if (!digest) return then_(std::unexpected(digest.error()));
       if (!digest->key.empty()) rows_.push_back(*std::move(digest));
     }
     scan_.cursor = std::move(page->cursor);
     if (scan_.cursor.empty()) {
-      const bool matches = sum_of(rows_) == sum_;
+      const bool matches = sum_of(rows_) == request_.sum;
       if (matches) rows_.clear();
       return then_(wire::SiteDigestsReply{std::move(rows_), scan_.ranges.back().last, matches});
     }
@@ -107,8 +127,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
 
   Runner& runner_;
   port::BackupScanRequest scan_;
-  std::uint64_t sum_;
-  bool with_hidden_;
+  wire::SiteDigests request_;
   std::size_t rows_min_;
   Instant ends_at_;
   Callback<wire::SiteDigestsReply> then_;
@@ -122,15 +141,31 @@ format::ScanRanges ranges_up_to(format::ScanRanges ranges, Token token) {
   return ranges;
 }
 
-Result<DigestPair> pair_of(wire::SiteDigestsReply here, wire::SiteDigestsReply there,
-                           const format::ScanRanges& ranges) {
+void scan_digests(Runner& runner, const wire::SiteDigests& request, Callback<wire::SiteDigestsReply> then) {
+  auto ranges = format::decode_ranges(request.ranges);
+  if (!ranges || ranges->empty() || request.standbys.size() > ring::consumers_max)
+    return then(fail(ErrorCode::invalid, "a request for digests needs valid ranges, and few standbys"));
+  std::make_shared<DigestScan>(runner, request, *std::move(ranges), std::move(then))->read_page();
+}
+
+void read_side(Runner& runner, const DigestSides::Side& side, wire::SiteDigests request,
+               const format::ScanRanges& ranges, const Callback<wire::SiteDigestsReply>& then) {
+  request.ranges = format::encode_ranges(ranges);
+  request.standbys = side.standbys;
+  if (side.path.sites.empty()) return read_digests(runner, request, then);
+  call_along(runner, side.path, request, [ranges, then](Result<wire::SiteDigestsReply> reply) {
+    const auto is_in_range = [&](const wire::RowDigest& row) {
+      const auto key = ring::Key::from_bytes(row.key);
+      return key && format::contains(ranges, key->token);
+    };
+    if (reply && (!format::contains(ranges, reply->reached) || !std::ranges::all_of(reply->rows, is_in_range)))
+      return then(fail(ErrorCode::invalid, "the other site has sent the digests of other keys"));
+    then(std::move(reply));
+  });
+}
+
+DigestPair pair_of(wire::SiteDigestsReply here, wire::SiteDigestsReply there) {
   if (there.matches) return DigestPair{here.rows, here.rows, here.reached};
-  const auto is_in_range = [&](const wire::RowDigest& row) {
-    const auto key = ring::Key::from_bytes(row.key);
-    return key && format::contains(ranges, key->token);
-  };
-  if (!format::contains(ranges, there.reached) || !std::ranges::all_of(there.rows, is_in_range))
-    return fail(ErrorCode::invalid, "the other site has sent the digests of other keys");
   std::erase_if(here.rows, [&](const wire::RowDigest& row) { return token_of_row(row.key) > there.reached; });
   return DigestPair{std::move(here.rows), std::move(there.rows), there.reached};
 }
@@ -146,25 +181,34 @@ format::ScanRanges ranges_after(format::ScanRanges ranges, Token token) {
 }
 
 void read_digests(Runner& runner, const wire::SiteDigests& request, Callback<wire::SiteDigestsReply> then) {
-  auto ranges = format::decode_ranges(request.ranges);
-  if (!ranges || ranges->empty()) return then(fail(ErrorCode::invalid, "a request for digests needs valid ranges"));
-  std::make_shared<DigestScan>(runner, request, *std::move(ranges), std::move(then))->read_page();
+  const port::View& view = runner.view();
+  // Only the replicas get the reports of a standby.
+  if (!request.standbys.empty() && request.partition.value < view.ring.partitions() &&
+      !view.ring.owns(runner.self(), request.partition))
+    for (const NodeId replica : view.ring.preference_list(request.partition))
+      if (view.peers.reachable(replica) && view.peers.supports(replica, ring::Feature::site_messages_2))
+        return runner.ask(replica, request, std::move(then), digest_page_timeout);
+  scan_digests(runner, request, std::move(then));
 }
 
-void read_digest_pair(Runner& runner, const port::SiteEndpoint& endpoint, ClusterId site, PartitionId partition,
-                      const format::ScanRanges& ranges, bool with_hidden, Callback<DigestPair> then) {
-  read_digests(
-      runner, {partition, format::encode_ranges(ranges), 0, with_hidden},
-      [=, &runner](Result<wire::SiteDigestsReply> here) {
-        if (!here) return then(std::unexpected(here.error()));
-        const format::ScanRanges read = ranges_up_to(ranges, here->reached);
-        const wire::SiteDigests request{partition, format::encode_ranges(read), sum_of(here->rows), with_hidden};
-        const auto own = std::make_shared<wire::SiteDigestsReply>(*std::move(here));
-        call_for_client(runner, endpoint, site, request, [own, read, then](Result<wire::SiteDigestsReply> there) {
-          if (!there) return then(std::unexpected(there.error()));
-          then(pair_of(std::move(*own), *std::move(there), read));
-        });
-      });
+void serve_digests(Runner& runner) {
+  runner.serve<wire::SiteDigests>([&runner](NodeId, const wire::SiteDigests& request, auto then) {
+    scan_digests(runner, request, std::move(then));
+  });
+}
+
+void read_digest_pair(Runner& runner, const DigestSides& sides, PartitionId partition, const format::ScanRanges& ranges,
+                      Callback<DigestPair> then) {
+  const auto on_here = [=, &runner](Result<wire::SiteDigestsReply> here) {
+    if (!here) return then(std::unexpected(here.error()));
+    const auto own = std::make_shared<wire::SiteDigestsReply>(*std::move(here));
+    read_side(runner, sides.there, {.partition = partition, .sum = sum_of(own->rows), .with_hidden = sides.with_hidden},
+              ranges_up_to(ranges, own->reached), [own, then](Result<wire::SiteDigestsReply> there) {
+                if (!there) return then(std::unexpected(there.error()));
+                then(pair_of(std::move(*own), *std::move(there)));
+              });
+  };
+  read_side(runner, sides.here, {.partition = partition, .with_hidden = sides.with_hidden}, ranges, on_here);
 }
 
 }  // namespace starling::sites

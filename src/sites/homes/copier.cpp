@@ -93,6 +93,7 @@ void Copier::exchange() {
   const auto on_exchanged = [this, self = shared_from_this(), requested = runner_.now()](Result<SourceHomes> theirs) {
     is_exchanging_ = false;
     exchange_error_ = theirs ? std::nullopt : std::optional(theirs.error());
+    pending_resume_ = theirs ? theirs->pending_resume : 0;
     follow_ring();
     if (!theirs) return;
     exchanged_ = {theirs->time_ms, requested};

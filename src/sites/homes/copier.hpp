@@ -33,7 +33,9 @@ class Copier : public std::enable_shared_from_this<Copier> {
   // See Service.
   Progress copied(PartitionId partition) const;
   std::optional<Error> problem() const;
-  Contact contact(Instant now) const { return {assignment_.running ? now - answered_at_ : Duration(), skew_ms_}; }
+  Contact contact(Instant now) const {
+    return {assignment_.running ? now - answered_at_ : Duration(), skew_ms_, pending_resume_};
+  }
   void resync(PartitionId id);
 
  private:
@@ -93,6 +95,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
   std::optional<Error> exchange_error_;
   Instant answered_at_ = runner_.now();
   std::int64_t skew_ms_{};
+  std::uint64_t pending_resume_{};
 
   std::uint64_t rounds_{};
   std::size_t open_parts_{};  ///< of the round: its request, and the pages that are being written

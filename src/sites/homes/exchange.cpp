@@ -63,7 +63,11 @@ void answer_homes(Runner& runner, const Caller& caller, const wire::SiteHomes& r
   // The terms of sites that have written on their own say nothing about each other. Only choose_homes() relates them.
   const bool is_consumer = !caller.consumer.empty();
   if (!request.adds_link && !(is_consumer && own_homes(runner).is_shared())) return then(homes_not_agreed());
-  if (!request.homes) return then(homes_reply(runner, request.known));
+  if (!request.homes) {
+    wire::SiteHomesReply reply = homes_reply(runner, request.known);
+    if (is_consumer) reply.pending_resume = runner.ring().policy().sites.find_consumer(caller.site)->resume.id;
+    return then(std::move(reply));
+  }
   if (!is_consumer) return then(homes_not_agreed());
   auto change = decode_change(*request.homes, request.expected);
   if (!change) return then(std::unexpected(change.error()));
@@ -113,14 +117,15 @@ void call_homes(Runner& runner, const Source& source, wire::SiteHomes request, C
   request.known = hash64(known);
   request.crossed_ms = runner.ring().policy().sites.failovers.last_crossed_ms;
   const port::SiteRoute route{.endpoint = source.endpoint, .wait = request.homes ? policy_wait : Duration()};
-  runner.call(route, source.id, std::move(request),
-              [&runner, known, before = runner.view().time, then](Result<wire::SiteHomesReply> reply) {
-                if (!reply) return then(std::unexpected(reply.error()));
-                auto homes = ring::decode_homes(reply->homes.empty() ? known : reply->homes);
-                if (!homes) return then(std::unexpected(homes.error()));
-                then(SourceHomes{*std::move(homes), reply->epoch, reply->time_ms, reply->crossed_ms,
-                                 skew_of(*reply, before, runner.view().time), reply->latest_ms == 0});
-              });
+  runner.call(
+      route, source.id, std::move(request),
+      [&runner, known, before = runner.view().time, then](Result<wire::SiteHomesReply> reply) {
+        if (!reply) return then(std::unexpected(reply.error()));
+        auto homes = ring::decode_homes(reply->homes.empty() ? known : reply->homes);
+        if (!homes) return then(std::unexpected(homes.error()));
+        then(SourceHomes{*std::move(homes), reply->epoch, reply->time_ms, reply->crossed_ms,
+                         skew_of(*reply, before, runner.view().time), reply->latest_ms == 0, reply->pending_resume});
+      });
 }
 
 void exchange_homes(Runner& runner, const Source& source, Callback<SourceHomes> then) {

@@ -19,6 +19,7 @@ struct SourceHomes {
   std::uint64_t crossed_ms{};
   std::int64_t skew_ms{};   ///< as in wire::LinkReport
   bool is_older_release{};  ///< or it does not know its time yet
+  std::uint64_t pending_resume{};
 };
 
 inline const ring::Homes& own_homes(const Runner& runner) { return runner.ring().policy().sites.homes; }

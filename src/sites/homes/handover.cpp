@@ -94,8 +94,7 @@ class Mover : public std::enable_shared_from_this<Mover> {
       });
     };
     compare_sites(runner_,
-                  {.endpoint = home_.endpoint,
-                   .site = home_.id,
+                  {.sides = sides_of_link(home_.endpoint, home_.id),
                    .spans = all_partitions(runner_.ring()),
                    .scan_time = std::min(handover_.timeout / 4, comparison_time_max),
                    .is_suspect = is_suspect,

@@ -99,6 +99,8 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
       return adopt({with_handover(sites().homes, request_.buckets, *site, *site), sites().homes});
     const ring::Link* link = sites().find_link(*site);
     if (link == nullptr) return on_failure(*site, "this site has no link from it, see 'kvcli link add'");
+    if (link->resume.is_pending() && runner_.now() < resumed_by_)
+      return runner_.after(200ms, std::bind_front(&Promotion::advance, shared_from_this()));
     if (link->paused) return on_failure(*site, "its link is suspended, see 'kvcli link resume'");
 
     const auto on_handed_over = [this, self = shared_from_this(), site](Result<HandedOver> moved) {
@@ -228,6 +230,7 @@ class Promotion : public std::enable_shared_from_this<Promotion> {
   port::PromoteRequest request_;
   Callback<port::PromoteReply> then_;
   Instant deadline_ = runner_.now() + request_.timeout.value_or(promotion_timeout);
+  Instant resumed_by_ = runner_.now() + (deadline_ - runner_.now()) / 6;  ///< ends the wait for a deferred resume
   port::PromoteReply reply_;
   std::size_t asked_links_{};
   std::optional<ClusterId> unasked_;  ///< a site that confirm() has not reached, and that `force` overrides

@@ -34,8 +34,9 @@ struct Progress {
 
 /// What the exchanges of homes, about once a second, have told one node about a source.
 struct Contact {
-  Duration silence{};      ///< since the last one; zero while the link is paused
-  std::int64_t skew_ms{};  ///< as in wire::LinkReport
+  Duration silence{};              ///< since the last one; zero while the link is paused
+  std::int64_t skew_ms{};          ///< as in wire::LinkReport
+  std::uint64_t pending_resume{};  ///< as in wire::SiteHomesReply
 };
 
 }  // namespace starling::sites::homes

@@ -37,4 +37,20 @@ void call_for_client(Runner& runner, const port::SiteEndpoint& endpoint, Cluster
   runner.call({endpoint}, site, request, on_reply);
 }
 
+/// The way to a site whose writes can come here: the source of a link, and then the sources from which each pulls.
+struct SitePath {
+  port::SiteEndpoint endpoint{};   ///< of the first
+  std::vector<ClusterId> sites{};  ///< empty for this site itself
+};
+
+/// Acts as call_for_client() for the last site of a path, which must be another one.
+template <class Request>
+void call_along(Runner& runner, const SitePath& path, const Request& request, Callback<typename Request::Reply> then,
+                int retries = 3) {
+  const ClusterId first = path.sites.at(0);
+  if (path.sites.size() == 1) return call_for_client(runner, path.endpoint, first, request, std::move(then), retries);
+  const wire::Relayed<Request> relayed{{std::next(path.sites.begin()), path.sites.end()}, request};
+  call_for_client(runner, path.endpoint, first, relayed, std::move(then), retries);
+}
+
 }  // namespace starling::sites

@@ -17,11 +17,9 @@ namespace {
 constexpr std::size_t lists_bytes_max = 16 * 1024 * 1024;
 constexpr std::size_t homes_bytes_max = 1024 * 1024;
 constexpr std::size_t message_bytes_max = 1000;
+constexpr std::size_t sites_max = 256;
 
-void tame(std::string& text, std::size_t bytes_max = message_bytes_max) {
-  text = printable(text.substr(0, bytes_max + 1));
-  if (text.size() > bytes_max) text = printable(text.substr(0, bytes_max)) + "...";
-}
+void tame(std::string& text) { tame_text(text, message_bytes_max); }
 
 void tame(wire::SiteReadReply& reply) {
   for (wire::PartitionPage& page : reply.pages) {
@@ -39,18 +37,23 @@ void tame(wire::SiteChangesReply& reply) {
     if (page.error) tame(page.error->message);
 }
 
+void tame(std::optional<wire::Neighbours>& neighbours) {
+  if (neighbours &&
+      std::max({neighbours->served.size(), neighbours->upstream.size(), neighbours->paused.size()}) > sites_max)
+    neighbours.reset();
+}
+
 void tame(wire::SiteCheckpointReply& reply) {
-  constexpr std::size_t sites_max = 256;
-  if (reply.neighbours && std::max(reply.neighbours->served.size(), reply.neighbours->upstream.size()) > sites_max)
-    reply.neighbours.reset();
+  tame(reply.neighbours);
   for (wire::PartitionDots& one : reply.partitions)
     if (one.upstream.size() > sites_max) one.upstream.clear();
 }
 
 void tame(wire::SiteHelloReply& reply) {
-  tame(reply.consumer, ring::user_name_bytes_max);
+  tame_text(reply.consumer, ring::user_name_bytes_max);
   std::erase_if(reply.buckets, [](const auto& rules) { return rules.bucket.size() > ring::bucket_bytes_max; });
   if (!ring::check_endpoint(reply.members, {})) reply.members.clear();
+  tame(reply.neighbours);
 }
 
 void tame(wire::AtomicBucketsReply& reply) {
@@ -65,6 +68,11 @@ std::size_t answer_bytes_max(const wire::SiteMessage& request) {
   if (const auto* read = std::get_if<wire::SiteChanges>(&request)) return read->bytes_max + lists_bytes_max;
   if (std::holds_alternative<wire::SiteChunk>(request)) return compressible_bytes_max;
   return std::holds_alternative<wire::SiteHomes>(request) ? homes_bytes_max : lists_bytes_max;
+}
+
+void tame_text(std::string& text, std::size_t bytes_max) {
+  text = printable(text.substr(0, bytes_max + 1));
+  if (text.size() > bytes_max) text = printable(text.substr(0, bytes_max)) + "...";
 }
 
 void tame_texts(Result<wire::SiteMessage>& answer) {

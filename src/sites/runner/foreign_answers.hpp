@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 #include "base/error.hpp"
 #include "wire/site_codec.hpp"
@@ -12,7 +13,9 @@ namespace starling::sites {
 /// Returns the size that no right answer to the request exceeds.
 std::size_t answer_bytes_max(const wire::SiteMessage& request);
 
-/// Cuts and escapes the texts of an answer, which go into logs, terminals and the reports between members.
+/// Cuts and escapes a text that goes into logs, terminals and the reports between members.
+void tame_text(std::string& text, std::size_t bytes_max);
+/// Does so for all texts of an answer.
 void tame_texts(Result<wire::SiteMessage>& answer);
 
 }  // namespace starling::sites

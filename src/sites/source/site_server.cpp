@@ -9,10 +9,13 @@ namespace {
 
 constexpr std::size_t site_requests_max = 4096;
 
-/// Returns whether a site needs the request to become a consumer.
+/// Returns whether a site needs the request to become a consumer, or to end a pause.
 bool is_introduction(const wire::SiteMessage& request) {
-  return std::holds_alternative<wire::SiteHello>(request) || std::holds_alternative<wire::SiteHomes>(request) ||
-         std::holds_alternative<wire::AtomicBuckets>(request) || std::holds_alternative<wire::SiteDigests>(request);
+  const auto is_one = []<class T>(const T&) {
+    return port::OneOf<T, wire::SiteHello, wire::SiteHomes, wire::AtomicBuckets, wire::SiteDigests,
+                       wire::Relayed<wire::SiteHello>, wire::Relayed<wire::SiteDigests>, wire::SiteCompared>;
+  };
+  return std::visit(is_one, request);
 }
 
 Result<> check_clusters(const ring::Ring& ring, const wire::SiteHeader& header) {
@@ -51,6 +54,8 @@ Result<Caller> identify_caller(const ring::Ring& ring, const wire::DecodedSiteMe
   if (!is_entitled)
     return fail(ErrorCode::denied,
                 "the link was added with another user of the other site: give that user's login to 'kvcli link set'");
+  if (consumer->resume.is_pending())
+    return fail(ErrorCode::unavailable, "the other site resumes the link once the two have been compared");
   if (consumer->paused)
     return fail(ErrorCode::denied,
                 fmt::format("the other site has paused the link: run 'kvcli link resume {}' there", consumer->name));
@@ -68,10 +73,18 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
   const auto caller = identify_caller(runner_.ring(), *decoded, request.requester);
   if (!caller) return answer(client, std::unexpected(caller.error()));
   const bool is_open_to_all = is_introduction(decoded->message);
-  if (const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(caller->site);
-      !is_open_to_all && consumer->closed) {
-    open(*consumer);
-    return answer(client, fail(ErrorCode::unavailable, "the other site is reopening the link after a long silence"));
+  const ring::Sites& sites = runner_.ring().policy().sites;
+  if (const ring::Consumer* known = sites.find_consumer(caller->consumer)) {
+    if (!is_open_to_all && known->closed) {
+      change(*known, ring::SitesChange::Kind::open);
+      return answer(client, fail(ErrorCode::unavailable, "the other site is reopening the link after a long silence"));
+    }
+    // Release 0.6.0 compares nothing, and without a link this site cannot either.
+    const bool is_older_release = decoded->version == wire::oldest_site_version;
+    if (known->resume.is_pending() && is_older_release && sites.find_link(known->cluster) == nullptr &&
+        change(*known, ring::SitesChange::Kind::conclude))
+      runner_.out().notice(port::NoticeKind::resumed_unchecked, port::Severity::warning, {},
+                           fmt::format("resumes {} without a comparison, because it runs release 0.6.0", known->name));
   }
   // A poll that was waiting when its link was paused or removed must not carry later writes.
   const auto on_handled = [this, client, site = caller->site, is_open_to_all,
@@ -83,11 +96,12 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
   handlers_.handle(*caller, std::move(decoded->message), on_handled);
 }
 
-void SiteServer::open(const ring::Consumer& consumer) {
-  if (!opening_.insert(consumer.cluster).second) return;
-  const auto change = ring::policy_change({.kind = ring::SitesChange::Kind::open, .name = consumer.name});
-  runner_.request<port::PolicyReply>(port::PolicyRequest{change},
-                                     [this, site = consumer.cluster](const auto&) { opening_.erase(site); });
+bool SiteServer::change(const ring::Consumer& consumer, ring::SitesChange::Kind kind) {
+  if (!changing_.insert(consumer.cluster).second) return false;
+  const ring::SitesChange change{.kind = kind, .name = consumer.name, .resume = consumer.resume};
+  runner_.request<port::PolicyReply>(port::PolicyRequest{ring::policy_change(change)},
+                                     [this, site = consumer.cluster](const auto&) { changing_.erase(site); });
+  return true;
 }
 
 void SiteServer::on_stop() {

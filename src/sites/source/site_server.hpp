@@ -23,8 +23,8 @@ struct Caller {
 /// Decides whether this cluster serves a request of another site.
 ///
 /// Fails with `wrong_cluster` if the request is for another cluster or from this one, and with `unsupported` before the
-/// upgrade is finished. Except for the requests of `link add`, it fails with `denied` unless the site is a consumer of
-/// this user and is not paused. The messages are for the operator of the calling site.
+/// upgrade is finished. Except for the requests of `link add` and `resume`, it fails with `denied` unless the site is a
+/// consumer of this user and is not paused. The messages are for the operator of the calling site.
 Result<Caller> identify_caller(const ring::Ring& ring, const wire::DecodedSiteMessage& request,
                                const std::optional<ring::Requester>& requester);
 
@@ -40,14 +40,14 @@ class SiteServer {
 
  private:
   void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version = {});
-  /// Lets a closed consumer be served again.
-  void open(const ring::Consumer& consumer);
+  /// Begins a change that lets the consumer be served again. Returns false if one is under way already.
+  bool change(const ring::Consumer& consumer, ring::SitesChange::Kind kind);
 
   Runner& runner_;
   DeltaReceiver deltas_;
   Handlers<const Caller&> handlers_;
   std::set<port::ClientToken> unanswered_;
-  std::set<ClusterId> opening_;
+  std::set<ClusterId> changing_;
 };
 
 }  // namespace starling::sites

@@ -79,17 +79,19 @@ TEST_CASE_FIXTURE(AuditedPolicy, "every kind of change of the policy has an entr
         "home of all buckets: here");
   const ring::Homes taken{.others = access.policy().sites.homes.failover_to(west, 1000)};
   CHECK(audit({.kind = Edit::set_homes, .homes = {taken}}) == "home of all buckets: west forced");
-  const std::vector<std::pair<Edit, std::string>> ends{{Edit::pause, " paused"},      {Edit::resume, "=linker"},
-                                                       {Edit::suspend, " suspended"}, {Edit::close, " closed"},
-                                                       {Edit::open, " suspended"},    {Edit::lift, "=linker"}};
+  const std::vector<std::pair<Edit, std::string>> ends{
+      {Edit::pause, " paused"}, {Edit::defer, " resuming"}, {Edit::conclude, "=linker"},
+      {Edit::pause, " paused"}, {Edit::resume, "=linker"},  {Edit::suspend, " suspended"},
+      {Edit::close, " closed"}, {Edit::open, " suspended"}, {Edit::lift, "=linker"}};
   for (const auto& [edit, end] : ends) {
-    const std::string entry = audit({.kind = edit, .name = "west", .scope = ring::SitesChange::Scope::consumer});
+    const std::string entry =
+        audit({.kind = edit, .name = "west", .scope = ring::SitesChange::Scope::consumer, .resume = {1}});
     CHECK_MESSAGE((entry.starts_with("consumer changed: west") && entry.ends_with(end)), entry);
   }
   CHECK(audit({.kind = Edit::remove, .name = "west"}).starts_with("link removed: west; consumer removed: west"));
 
   CHECK(kinds.size() == std::to_underlying(Kind::sites) + 1);
-  CHECK(edits.size() == std::to_underlying(Edit::open) + 1);
+  CHECK(edits.size() == std::to_underlying(Edit::conclude) + 1);
 }
 
 TEST_CASE_FIXTURE(AuditedPolicy, "a change that changes nothing has no entry") {

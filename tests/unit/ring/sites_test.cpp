@@ -85,6 +85,26 @@ TEST_CASE_FIXTURE(LinkedPolicy, "only an operator ends a pause") {
   CHECK(edit({Edit::pause, "east"}).contains("no such link"));
 }
 
+TEST_CASE_FIXTURE(LinkedPolicy, "a deferred resume is concluded only by its own comparison") {
+  REQUIRE(link("west", west) == "");
+  REQUIRE(edit({Edit::pause, "west"}) == "");
+  const auto change = [&](Edit kind, DeferredResume resume) {
+    return edit({.kind = kind, .name = "west", .resume = std::move(resume)});
+  };
+  CHECK(change(Edit::defer, {1}).contains("until the upgrade is finished"));
+  policy.upgrade = Upgrade::to_0_7;
+  REQUIRE(change(Edit::defer, {1}) == "");
+  REQUIRE(change(Edit::conclude, {1, "a loss"}) == "");
+  CHECK((sites.links[0].paused && sites.links[0].resume.objection == "a loss"));
+
+  REQUIRE(change(Edit::defer, {2}) == "");
+  REQUIRE(change(Edit::conclude, {1}) == "");
+  REQUIRE(edit({Edit::lift, "west"}) == "");
+  CHECK((sites.links[0].paused && sites.links[0].resume == DeferredResume{2}));
+  REQUIRE(change(Edit::conclude, {2}) == "");
+  CHECK_FALSE(sites.links[0].suspended);
+}
+
 TEST_CASE_FIXTURE(LinkedPolicy, "a cluster writes all atomic keys once its last other site is removed") {
   REQUIRE(link("west", west) == "");
   REQUIRE(consumer("", west) == "");
