@@ -54,6 +54,7 @@ struct NameCollector {
   void add(NodeId node, const std::vector<std::size_t>& asked, wire::FindNamesReply reply, const ring::Ring& ring) {
     round.stamps[node] = reply.write_stamp;
     round.highest_round = std::max(round.highest_round, reply.highest_round);
+    if (reply.running_since_ms != 0) round.running_since_ms = std::min(round.running_since_ms, reply.running_since_ms);
     for (std::size_t i = 0; i < asked.size(); ++i) {
       PartitionNames& names = round.partitions[asked[i]];
       if (i >= reply.partitions.size()) {

@@ -36,9 +36,10 @@ struct PartitionNames {
 };
 
 struct NameRound {
-  std::vector<PartitionNames> partitions;    ///< one for each search
-  std::map<NodeId, std::uint64_t> stamps{};  ///< of the nodes that have answered, for Feed::await_write()
-  std::uint64_t highest_round{};             ///< of these nodes
+  std::vector<PartitionNames> partitions;       ///< one for each search
+  std::map<NodeId, std::uint64_t> stamps{};     ///< of the nodes that have answered, for Feed::await_write()
+  std::uint64_t highest_round{};                ///< of these nodes
+  std::uint64_t running_since_ms = UINT64_MAX;  ///< the earliest that one of them knows
 };
 
 /// Runs each search at all replicas of its partition, with one message per node. A majority's answers are enough,

@@ -79,10 +79,11 @@ void serve_names(sites::LocalSite& local, std::function<std::uint64_t()> highest
         };
         auto& [registers_only, only_listed, buckets] = request.filter;
         std::ranges::sort(buckets);
-        LocalSearch search{.then = finish,
-                           .ends = runner.now() + search_time,
-                           .rest = {{}, registers_only, only_listed, std::move(buckets)},
-                           .reply = {.write_stamp = local.write_stamp(registers_only)}};
+        LocalSearch search{
+            .then = finish,
+            .ends = runner.now() + search_time,
+            .rest = {{}, registers_only, only_listed, std::move(buckets)},
+            .reply = {.write_stamp = local.write_stamp(registers_only), .running_since_ms = local.running_since_ms()}};
         search.reply.partitions.resize(request.searches.size());
         for (std::size_t i = 0; i < request.searches.size(); ++i) {
           if (auto command = command_for(std::move(request.searches[i]), runner.ring(), runner.self())) {

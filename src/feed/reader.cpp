@@ -93,6 +93,7 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
   void on_names(const std::vector<PartitionPass*>& passes, NameRound round) {
     batch_.stamps.merge(round.stamps);  // the earlier stamp stays, so that no write goes unnoticed
     batch_.version_max = std::max(batch_.version_max, round.highest_round);
+    batch_.running_since_ms = std::min(batch_.running_since_ms, round.running_since_ms);
     bool awaits_ring = false;
     for (std::size_t i = 0; i < passes.size(); ++i) {
       PartitionNames& names = round.partitions[i];

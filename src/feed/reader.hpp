@@ -30,10 +30,11 @@ struct ReadOptions {
 /// The result of one read of the feed.
 struct Batch {
   std::vector<PartitionPass> partitions;
-  std::uint64_t time_ms{};                   ///< had passed when the read began
-  Epoch epoch{};                             ///< of the ring then
-  std::map<NodeId, std::uint64_t> stamps{};  ///< for Feed::await_write()
-  std::uint64_t version_max{};               ///< as in wire::SiteChangesReply
+  std::uint64_t time_ms{};                      ///< had passed when the read began
+  Epoch epoch{};                                ///< of the ring then
+  std::map<NodeId, std::uint64_t> stamps{};     ///< for Feed::await_write()
+  std::uint64_t version_max{};                  ///< as in wire::SiteChangesReply
+  std::uint64_t running_since_ms = UINT64_MAX;  ///< as in NameRound
 };
 
 /// Reads changes until each partition has ended a pass, the reply is full, or about a second has gone by. Earlier

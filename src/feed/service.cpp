@@ -189,6 +189,8 @@ void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Ca
 
 wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChanges& request) const {
   wire::SiteChangesReply reply{.time_ms = batch.time_ms, .epoch = batch.epoch, .version_max = batch.version_max};
+  // Replicas that do not know the time yet have probably just started.
+  reply.running_since_ms = std::min(batch.running_since_ms, runner_.view().time.earliest.unix_ms);
   for (std::size_t i = 0; i < batch.partitions.size(); ++i) {
     PartitionPass& pass = batch.partitions[i];
     wire::PartitionChanges news{.partition = pass.id,

@@ -316,6 +316,41 @@ TEST_CASE_FIXTURE(HomesScene, "copies and feeds follow a home that was rolled ba
   CHECK(reader.compare(0) == "");
 }
 
+TEST_CASE_FIXTURE(HomesScene, "copies that are newer than the saved position follow a rollback too") {
+  for (const char* name : {"changed", "deleted"}) write(0, key(name), "before");
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  run_for(10s);
+  for (int n = 0; n < 100; ++n) write(0, key(std::to_string(n)));  // the next saves are due in five seconds
+  run_for(1500ms);
+  const Snapshot before = snapshot(0);
+  for (const char* name : {"changed", "created"}) write(0, key(name), "lost");
+  erase(0, key("deleted"));
+  run_for(500ms);
+  REQUIRE(read(1, key("created")).found());
+
+  kill(1);
+  roll_back(before);
+  restart(1);
+  run_for(30s);
+  REQUIRE(wait({0, 1}));
+  for (const char* name : {"changed", "deleted"}) CHECK(read(1, key(name)).value == "before");
+  CHECK_FALSE(read(1, key("created")).found());
+  CHECK(noticed(1, port::NoticeKind::writes_discarded) > 0);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "restarts of both sites, one after the other, cause no comparison") {
+  write(0, key("k"));
+  link_all();
+  run_for(10s);
+  const std::uint64_t compared = noticed(1, port::NoticeKind::copies_compared);
+  for (const SiteIndex at : {0, 1}) {
+    restart(at);
+    run_for(20s);
+  }
+  wait_all();
+  CHECK(noticed(1, port::NoticeKind::copies_compared) == compared);
+}
+
 TEST_CASE_FIXTURE(HomesScene, "a lease that was renewed during a cut returns to its copy") {
   link_all();
   succeeded(operate(0, key("lease"), {.kind = Kind::put, .value = "me", .ttl_ms = 20'000}));

@@ -76,6 +76,7 @@ test('saving a failure', python, args: [files('saving_test.py'), kvsim], suite: 
 # Failures that `kvsim --save` has recorded, with their modules.
 foreach name, module : {
   'atomic-rows-under-two-rings': 'sim',
+  'copy-newer-than-its-saved-position': 'sites',
   'restored-node-unknown-to-a-new-member': 'membership',
 }
   test('saved ' + name.replace('-', ' '), kvsim, args: ['--scenario', files('saved' / name + '.ini')], timeout: 900,

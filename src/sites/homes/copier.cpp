@@ -119,10 +119,13 @@ void Copier::load_positions() {
     runner_.request<port::GetReply>(get, [this, self = shared_from_this(), partition](Result<port::GetReply> row) {
       partition->uses_row = false;
       --loads_;
-      if (row)
+      if (row) {
         partition->position = decode_position(row->values.empty() ? Bytes() : row->values.front(), scope());
-      else
+        partition->saved_ms = partition->position->time_ms;
+        partition->may_be_behind = true;
+      } else {
         on_failure(*partition, row.error());
+      }
       load_positions();
       if (loads_ == 0) read();
     });
@@ -134,6 +137,7 @@ void Copier::save_position(const PartitionPtr& partition) {
     return;
   partition->uses_row = true;
   partition->is_unsaved = false;
+  partition->saved_ms = partition->position->time_ms;
   partition->save_at = runner_.now() + save_interval;
   const port::PutRequest put{.key = row_of(*partition),
                              .value = encode_position(*partition->position, scope()),
@@ -227,20 +231,29 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   const bool ends_comparison = ends_pass && page.first_pass;
   const Suspicion suspicion{page.first_pass, next.follows_loss, next.time_ms};
   if (ends_comparison) next.follows_loss = false;
+  // The home notices a rollback by the dots of the position. That fails for the copies that are newer than those.
+  const bool may_have_lost_writes =
+      ends_pass && !page.first_pass && partition->may_be_behind && reply.running_since_ms > next.time_ms;
   if (ends_pass && pass.progress.time_ms != 0) next.time_ms = pass.progress.time_ms;
+  if (may_have_lost_writes) {
+    next.follows_loss = true;
+    next = next.restarted();
+  }
   // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to
-  // rest.
-  const bool is_worth_saving = page.first_pass || !page.changes.empty();
+  // rest. One save after a restart of the home spares the next puller a comparison.
+  const bool is_worth_saving = page.first_pass || !page.changes.empty() || reply.running_since_ms > partition->saved_ms;
 
   const auto on_written = [=, this, self = shared_from_this()](Result<PageWritten> written) {
     if (!written) {
+      partition->may_be_behind = true;
       on_failure(*partition, written.error());
       return end_part();
     }
     partition->position = next;
     partition->position->missed_replica |= written->missed_replica;
     partition->pass = ends_pass ? std::nullopt : std::optional(pass);
-    if (ends_pass) partition->last_pass = pass;
+    if (ends_pass && !may_have_lost_writes) partition->last_pass = pass;
+    if (ends_pass && pass.progress.time_ms != 0) partition->may_be_behind = false;
     partition->is_unsaved |= is_worth_saving;
     partition->failures = 0;
     if (ends_comparison) {

@@ -6,8 +6,8 @@
 #include "format/key.hpp"
 #include "ring/ring.hpp"
 
-/// A copier's position outlives its puller in a plain row. Any saved position is correct, and an older one only costs
-/// more work, so the row needs neither consensus nor prompt updates.
+/// A copier's position outlives its puller in a plain row. An older position only costs more work, so the row needs
+/// neither consensus nor prompt updates. But it does not notice if the home loses writes that were copied after it.
 namespace starling::sites::homes {
 
 /// How far the copies of one partition have come.

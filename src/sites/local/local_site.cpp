@@ -94,6 +94,9 @@ void LocalSite::deliver(ClusterId source, const std::vector<wire::LinkDelivered:
 void LocalSite::poll() {
   const port::View& view = runner_.view();
   progress_.poll(view.ring.policy().sites, view.time.latest.value_or(WallTime()));
+  // The clocks may have been ahead.
+  if (view.time.latest && (running_since_ms_ == 0 || view.time.latest->unix_ms < running_since_ms_))
+    running_since_ms_ = view.time.latest->unix_ms;
   if (!view.ring.policy().sites.has_other_site()) return;
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
   storage::Survey survey{progress_.without_closing_dots(view.ring.partitions_of(runner_.self()), now_ms)};

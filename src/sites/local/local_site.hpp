@@ -26,6 +26,8 @@ class LocalSite {
 
   Runner& runner() { return runner_; }
   const port::SiteProgress& progress() const { return progress_; }
+  /// Returns a time at which this process was running already, or 0.
+  std::uint64_t running_since_ms() const { return running_since_ms_; }
 
   /// Returns whether this node is the first of the partition's replicas that is reachable and complete. One that is
   /// starting, stopping, full or slow comes last. Two nodes may both think so while their views differ.
@@ -83,6 +85,7 @@ class LocalSite {
   SiteServer server_{runner_};
   Applier applier_{runner_};
   Replica replica_;
+  std::uint64_t running_since_ms_{};
 };
 
 }  // namespace starling::sites
