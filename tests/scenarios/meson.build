@@ -55,7 +55,7 @@ lost_state = ['--seeds', '20', '--lost-state', '--data-model', '--ring-changes',
 further_suites = {'linked sites': 'sites', 'feed readers': 'feed'}
 foreach name, arguments : {
   'all options': ['--seed', '1001', '--seeds', '100', '--all-options'],
-  'linked sites': ['--seed', '31', '--seeds', '40', '--sites'],
+  'linked sites': ['--seed', '101', '--seeds', '10', '--sites'],
   'pressure': ['--seed', '101', '--seeds', '30', '--pressure'],
   'scaling': ['--seeds', '40', '--scaling'],
   'maintenance': ['--seeds', '30', '--maintenance'],

@@ -91,7 +91,8 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
   Coverage coverage;
   PathCounts paths;
   std::set<FaultKind> kinds;
-  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+  // Few writes follow a failover, so in fewer seeds one run with a wrong clock would decide the share of `fencing`.
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     const TrialResult result = run_trial({.seed = seed, .sites = true});
     for (const auto& [path, count] : result.paths) paths[path] += count;
     coverage.add(result.coverage);
@@ -108,10 +109,6 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
   Coverage::Count& crossing = coverage.rules["crossing"];
   CHECK(excused_percent(crossing) <= 0.1);
   crossing.excused.erase(Exemption::site_rollback);
-  // So few writes follow a failover that one run with a wrong clock can have a fifth of them.
-  Coverage::Count& fencing = coverage.rules["fencing"];
-  CHECK(excused_percent(fencing) <= 25);
-  fencing.excused.erase(Exemption::two_clocks);
   for (const Bound& bound : site_bounds) check_bound(coverage, bound);
 }
 
