@@ -104,7 +104,7 @@ port::StatesRequest PartitionPass::states_request(const NamedPage& page) const {
   return request;
 }
 
-void PartitionPass::take_states(NamedPage page, port::StatesReply read) {
+void PartitionPass::take_states(NamedPage page, port::StatesReply read, bool all_deletes) {
   ensure(read.complete_to.bytes.empty() == (read.states.size() == page.keys.size()),
          "the position never passes a key that was not read");
   if (!read.complete_to.bytes.empty()) page.reached = read.complete_to;
@@ -120,7 +120,7 @@ void PartitionPass::take_states(NamedPage page, port::StatesReply read) {
     position.add_delivered(dot);
   }
   for (port::KeyState& state : read.states)
-    if (!state.deleted || !position.first_pass) changes.push_back(std::move(state));
+    if (!state.deleted || !position.first_pass || all_deletes) changes.push_back(std::move(state));
   advance(page);
 }
 

@@ -39,8 +39,8 @@ class PartitionPass {
   /// Joins the answers. Returns nothing if there is no key to read, and then advances the position.
   std::optional<NamedPage> take_names(PartitionNames names);
   port::StatesRequest states_request(const NamedPage& page) const;
-  /// Adds the states to `changes`, and advances the position.
-  void take_states(NamedPage page, port::StatesReply read);
+  /// Adds the states to `changes`, and advances the position. `all_deletes` is as in ReadOptions.
+  void take_states(NamedPage page, port::StatesReply read, bool all_deletes);
 
   bool is_over() const { return has_ended_ || error; }
   /// Returns whether the reader has every write that was done before this object was made.

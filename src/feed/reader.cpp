@@ -144,7 +144,7 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
       }
       batch_.version_max = std::max(batch_.version_max, read->version_max);
       const std::size_t before = pass->changes.size();
-      pass->take_states(std::move(page), *std::move(read));
+      pass->take_states(std::move(page), *std::move(read), options_.all_deletes);
       for (const port::KeyState& state : std::span(pass->changes).subspan(before)) {
         bytes_left_ -= std::min(bytes_left_, size_of(state));
         --changes_left_;

@@ -23,6 +23,7 @@ struct ReadOptions {
   Start start{};
   bool names_only{};
   bool receipts{};
+  bool all_deletes{};  ///< a first pass names the deleted keys too
   std::uint32_t changes_max = 1000;
   std::uint32_t bytes_max = 4 * 1024 * 1024;  ///< the last partition that is read may exceed it
 };

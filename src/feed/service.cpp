@@ -165,7 +165,8 @@ void Service::on_client(port::ClientToken client, port::FeedRequest request) {
 
 void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply) {
   if (auto admitted = admit(); !admitted) return reply(std::unexpected(admitted.error()));
-  Poll poll{{.filter = request.filter, .receipts = true}, runner_.now() + std::min(request.wait, poll_timeout)};
+  Poll poll{{.filter = request.filter, .receipts = true, .all_deletes = true},
+            runner_.now() + std::min(request.wait, poll_timeout)};
   if (request.bytes_max != 0) poll.options.bytes_max = std::min(request.bytes_max, poll.options.bytes_max);
   std::vector<bool> is_named(runner_.ring().partitions());
   for (const auto& [partition, bytes] : request.partitions) {

@@ -335,7 +335,59 @@ TEST_CASE_FIXTURE(HomesScene, "copies that are newer than the saved position fol
   REQUIRE(wait({0, 1}));
   for (const char* name : {"changed", "deleted"}) CHECK(read(1, key(name)).value == "before");
   CHECK_FALSE(read(1, key("created")).found());
-  CHECK(noticed(1, port::NoticeKind::writes_discarded) > 0);
+  CHECK(discarded_at(1) == 3);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "their writes are kept although the home has just moved") {
+  write(0, key("changed"), "before");
+  link_all();
+  run_for(10s);
+  const Snapshot before = snapshot(0);
+  for (const SiteIndex at : {1, 0}) succeeded(promote(at));
+  for (const char* name : {"changed", "created"}) write(0, key(name), "lost");
+  for (int polls = 0; !read(1, key("created")).found() || read(1, key("changed")).value != "lost"; run_for(50ms))
+    REQUIRE(++polls < 200);
+
+  kill(1);
+  roll_back(before);
+  restart(1);
+  run_for(30s);
+  wait_all();
+  CHECK(read(1, key("changed")).value == "before");
+  CHECK(discarded_at(1) == 2);
+}
+
+TEST_CASE_FIXTURE(HomesScene, "a lost write is kept although the home has written its key again") {
+  write(0, key("k"), "before");
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  const Snapshot before = snapshot(0);
+  write(0, key("k"), "lost");
+  REQUIRE(wait({0, 1}));
+  isolate(1);
+  roll_back(before);
+  run_for(10s);
+  for (int n = 0; n < 3; ++n) write(0, key("k"), "new");
+  mend_all();
+  run_for(10s);
+  REQUIRE(wait({0, 1}));
+  CHECK(read(1, key("k")).value == "new");
+  CHECK(discarded_at(1) == 1);
+}
+
+TEST_CASE("restarts under a load of puts and deletes discard nothing") {
+  HomesScene scene(2, {.hosts = 1, .node = HomesScene::small_site().node});
+  REQUIRE((scene.link({0, 1}) && scene.wait({0, 1})));
+  Random random(1);
+  for (int round = 0; round < 10; ++round) {
+    for (int n = 0; n < 400; ++n, scene.run_for(5ms)) {
+      const auto kind = random.chance(2, 5) ? HomesScene::Kind::remove : HomesScene::Kind::put;
+      (void)scene.operate(0, HomesScene::key(std::to_string(random.below(60))), {.kind = kind});
+    }
+    if (round % 2 == 1) scene.restart(1);
+    scene.restart(0);
+  }
+  REQUIRE(scene.wait({0, 1}));
+  CHECK(scene.discarded_at(1) == 0);
 }
 
 TEST_CASE_FIXTURE(HomesScene, "restarts of both sites, one after the other, cause no comparison") {

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "format/discarded_writes.hpp"
 #include "sites_scene.hpp"
 #include "wire/site_codec.hpp"
 
@@ -44,6 +45,11 @@ struct HomesScene : SitesScene {
     kill(at);
     world(at).start_all();
     REQUIRE(run_until([&] { return world(at).all_ready(); }, 60s));
+  }
+  std::size_t discarded_at(SiteIndex at) {
+    const port::QueryRequest all{
+        .range = {ring::collection_prefix(format::discarded_bucket, format::discarded_collection)}};
+    return succeeded(request<port::ScanReply>(at, all)).items.size();
   }
   /// Delays the home's answers to the copiers, but not the rest of the link.
   void delay_copies(Duration delay) {

@@ -78,13 +78,14 @@ void Copier::follow_ring() {
   auto before = std::exchange(partitions_, {});
   if (history != history_ || !selection.is_within(selection_)) before.clear();
   const bool has_new_scope = selection != selection_;
+  const bool is_move = has_new_scope && history_ != 0;
   selection_ = std::move(selection);
   history_ = history;
   if (selection_.empty()) return;
   for (const PartitionId id : assignment_.partitions) {
     const PartitionPtr kept = before[id];
     if (kept && has_new_scope) kept->is_unsaved = true;
-    partitions_[id] = kept ? kept : std::make_shared<Partition>(Partition{id});
+    partitions_[id] = kept ? kept : std::make_shared<Partition>(Partition{.id = id, .follows_move = is_move});
   }
 }
 
@@ -120,9 +121,12 @@ void Copier::load_positions() {
       partition->uses_row = false;
       --loads_;
       if (row) {
-        partition->position = decode_position(row->values.empty() ? Bytes() : row->values.front(), scope());
-        partition->saved_ms = partition->position->time_ms;
-        partition->may_be_behind = true;
+        const Bytes saved = row->values.empty() ? Bytes() : row->values.front();
+        partition->position = decode_position(saved, scope());
+        partition->saved_ms = time_of_position(saved);
+        const bool is_valid = partition->position->time_ms != 0;
+        if (partition->saved_ms != 0 && (is_valid || !partition->follows_move))
+          partition->behind_since_ms = partition->saved_ms;
       } else {
         on_failure(*partition, row.error());
       }
@@ -213,7 +217,7 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   CopyPosition next = *partition->position;
   if (page.error) {
     if (page.error->code == ErrorCode::position_expired) {
-      next.follows_loss |= reply.has_kept_deletes;
+      if (reply.has_kept_deletes) next.loss = HomeLoss::certain;
       partition->position = next.restarted();
     }
     return on_failure(*partition, *page.error);
@@ -229,31 +233,34 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   pass.epoch = std::min(pass.epoch, reached.epoch);
   const bool ends_pass = page.reached.empty();
   const bool ends_comparison = ends_pass && page.first_pass;
-  const Suspicion suspicion{page.first_pass, next.follows_loss, next.time_ms};
-  if (ends_comparison) next.follows_loss = false;
-  // The home notices a rollback by the dots of the position. That fails for the copies that are newer than those.
-  const bool may_have_lost_writes =
-      ends_pass && !page.first_pass && partition->may_be_behind && reply.running_since_ms > next.time_ms;
+  // The home notices a rollback by the dots of the position, but not the loss of copies that are newer than those. A
+  // position that is still valid first catches up, so that the comparison finds no ordinary deletes.
+  const bool may_be_lost = partition->behind_since_ms && reply.running_since_ms > *partition->behind_since_ms;
+  const bool starts_comparison = may_be_lost && ends_pass && !page.first_pass;
+  if (starts_comparison || (may_be_lost && page.first_pass && next.time_ms == 0))
+    next.loss = std::max(next.loss, HomeLoss::possible);
+  const std::uint64_t copied_ms =
+      std::min(next.time_ms, next.loss == HomeLoss::possible ? reply.running_since_ms : UINT64_MAX);
+  const Suspicion suspicion{page.first_pass, next.loss, copied_ms};
+  if (ends_comparison) next.loss = HomeLoss::none;
   if (ends_pass && pass.progress.time_ms != 0) next.time_ms = pass.progress.time_ms;
-  if (may_have_lost_writes) {
-    next.follows_loss = true;
-    next = next.restarted();
-  }
+  if (starts_comparison) next = next.restarted();
   // A save is a write, whose dot moves the positions of other sites. If each move were saved, no site would come to
   // rest. One save after a restart of the home spares the next puller a comparison.
   const bool is_worth_saving = page.first_pass || !page.changes.empty() || reply.running_since_ms > partition->saved_ms;
 
   const auto on_written = [=, this, self = shared_from_this()](Result<PageWritten> written) {
     if (!written) {
-      partition->may_be_behind = true;
+      if (!partition->behind_since_ms && reached.progress.time_ms != 0)
+        partition->behind_since_ms = reached.progress.time_ms;
       on_failure(*partition, written.error());
       return end_part();
     }
     partition->position = next;
     partition->position->missed_replica |= written->missed_replica;
     partition->pass = ends_pass ? std::nullopt : std::optional(pass);
-    if (ends_pass && !may_have_lost_writes) partition->last_pass = pass;
-    if (ends_pass && pass.progress.time_ms != 0) partition->may_be_behind = false;
+    if (ends_pass && !starts_comparison) partition->last_pass = pass;
+    if (ends_pass && pass.progress.time_ms != 0) partition->behind_since_ms.reset();
     partition->is_unsaved |= is_worth_saving;
     partition->failures = 0;
     if (ends_comparison) {

@@ -55,8 +55,10 @@ class Copier : public std::enable_shared_from_this<Copier> {
     Pass last_pass{};                        ///< zero until this node has made a whole pass
     bool uses_row{};                         ///< its position is being loaded or saved
     bool is_unsaved{};
-    std::uint64_t saved_ms{};           ///< CopyPosition::time_ms of the row
-    bool may_be_behind{};               ///< some copies may be newer than the position, until its next pass ends
+    std::uint64_t saved_ms{};  ///< CopyPosition::time_ms of the row
+    bool follows_move{};       ///< this node has seen the homes change, so the row is expected to be outdated
+    /// Copies that were written from this time of the home on may be newer than the position. Unset by the next pass.
+    std::optional<std::uint64_t> behind_since_ms{};
     std::optional<Pass> pass = Pass();  ///< zero if another node began it, and unset between passes
     Error error{};                      ///< of the last failure
     std::uint32_t failures{};           ///< in a row

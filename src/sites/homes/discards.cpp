@@ -36,12 +36,15 @@ bool is_discarded(const std::optional<format::SavedRegister>& own, const wire::A
                   const Suspicion& suspicion, const ring::BucketFailovers& failovers) {
   if (!own) {
     // This site once had a value that is so old, so it has deleted it since.
-    const std::uint64_t had_ms = std::max(failovers.held_ms, suspicion.follows_loss ? suspicion.copied_ms : 0);
+    const std::uint64_t had_ms =
+        std::max(failovers.held_ms, suspicion.loss != HomeLoss::none ? suspicion.copied_ms : 0);
     return !copy.removes() &&
            (last_write_in(copy.receipts).value_or(UINT64_MAX) < had_ms || is_from_own_term(copy, failovers));
   }
   if (own->version == copy.version_min && own->value == copy.value) return false;
-  if (suspicion.follows_loss && copy.version_min < own->version) return true;
+  // The home may have written the key again since, so not even a later version shows that it had this one.
+  if (suspicion.loss == HomeLoss::certain) return true;
+  if (suspicion.loss == HomeLoss::possible && copy.version_min <= own->version && !suspicion.is_deleted) return true;
   const std::uint64_t written_ms = last_write_in(own->receipts).value_or(failovers.last.noticed_ms);
   return failovers.last.may_discard(written_ms) || failovers.deposing.may_discard(written_ms);
 }
@@ -91,7 +94,7 @@ void find_after(Runner& runner, Bytes cursor, const Callback<bool>& then) {
 void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest> copy, Suspicion suspicion,
                        Callback<bool> then) {
   const ring::BucketFailovers failovers = runner.ring().policy().sites.failovers.of(copy->key.bucket());
-  if (failovers.last.noticed_ms == 0 && !suspicion.follows_loss) return then(false);
+  if (failovers.last.noticed_ms == 0 && suspicion.loss == HomeLoss::none) return then(false);
   const Token token = copy->key.token;
   const port::BackupScanRequest scan{
       .partition = runner.ring().partition_of(token), .r = majority, .ranges = {{token, token}}};

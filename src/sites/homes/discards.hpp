@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "sites/homes/saved_position.hpp"
 #include "sites/runner/runner.hpp"
 
 /// A copy replaces whatever the key holds. After a failover, or if the home has lost writes, that may be an
@@ -12,8 +13,9 @@ namespace starling::sites::homes {
 /// Only a first pass can discard writes: if it follows a loss, or in the buckets that have had a failover.
 struct Suspicion {
   bool is_first_pass{};
-  bool follows_loss{};        ///< as in CopyPosition
+  HomeLoss loss{};
   std::uint64_t copied_ms{};  ///< this site had all earlier writes of that home
+  bool is_deleted{};          ///< the home has a tombstone for the key, and does not merely lack it
 };
 
 /// Reads the key of a first pass's copy, and keeps its state if the copy would discard a write. `then` learns whether

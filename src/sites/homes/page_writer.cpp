@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/hash.hpp"
@@ -26,7 +27,12 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
 
   void start(wire::PartitionChanges page, const Bytes& compared_to) {
     if (!page.reached.empty()) last_ = ring::Key{page.reached, ring::token_of(page.reached)};
-    for (wire::Change& change : page.changes) add(std::move(change));
+    for (wire::Change& change : page.changes) {
+      if (page.first_pass && change.deleted)
+        deleted_.insert(std::move(change.key));  // the listing finds the key if it is here
+      else
+        add(std::move(change));
+    }
     if (error_ || !page.first_pass || planted(Bug::copy_keeps_extras)) return write_more();
     // A listing at a majority could miss a failed proposal, which a later read may choose.
     const auto replicas = runner_.ring().preference_list(partition_);
@@ -101,7 +107,9 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
 
   void replace(const std::shared_ptr<port::AtomicRequest>& request) {
     if (!suspicion_.is_first_pass) return write(request, 1);
-    keep_if_discarded(runner_, request, suspicion_, [self = shared_from_this(), request](const Result<bool>& kept) {
+    Suspicion suspicion = suspicion_;
+    suspicion.is_deleted = deleted_.contains(request->key.bytes);
+    keep_if_discarded(runner_, request, suspicion, [self = shared_from_this(), request](const Result<bool>& kept) {
       if (!kept) return self->on_written(request, write_attempts_max, std::unexpected(kept.error()));
       self->discarded_ += *kept ? 1 : 0;
       self->write(request, 1);
@@ -135,6 +143,7 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
   Callback<PageWritten> then_;
   std::optional<ring::Key> last_;  ///< of the page's range; unset at the end of the partition
   std::map<ring::Key, wire::Change> queued_;
+  std::set<Bytes> deleted_;       ///< the home's tombstones in a first pass
   std::size_t open_{};            ///< listings, and then writes
   std::size_t spare_replicas_{};  ///< beyond a majority
   std::size_t missed_replicas_{};

@@ -1,5 +1,7 @@
 #include "sites/homes/saved_position.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/byte_stream.hpp"
@@ -10,7 +12,22 @@ namespace {
 
 constexpr std::uint8_t copy_position_format = 1;
 constexpr std::uint8_t missed_replica_flag = 1;
-constexpr std::uint8_t follows_loss_flag = 2;
+constexpr int loss_shift = 1;
+
+/// Returns the position with its scope.
+std::optional<std::pair<CopyPosition, std::uint64_t>> read_saved(BytesView bytes) {
+  ByteReader in(bytes);
+  in.require(in.byte() == copy_position_format);
+  const std::uint64_t scope = in.fixed64();
+  CopyPosition position{Bytes(in.sized_bytes()), Bytes(in.sized_bytes())};
+  const std::uint8_t flags = in.byte();
+  position.missed_replica = (flags & missed_replica_flag) != 0;
+  position.loss = std::min(static_cast<HomeLoss>(flags >> loss_shift), HomeLoss::certain);
+  position.time_ms = in.varint();
+  position.version_max = in.varint();
+  if (!in.finished()) return std::nullopt;
+  return std::pair(std::move(position), scope);
+}
 
 }  // namespace
 
@@ -29,22 +46,20 @@ Bytes encode_position(const CopyPosition& position, std::uint64_t scope) {
   out.fixed64(scope);
   out.sized_bytes(position.local);
   out.sized_bytes(position.compared_to);
-  out.byte((position.missed_replica ? missed_replica_flag : 0) | (position.follows_loss ? follows_loss_flag : 0));
+  out.byte((position.missed_replica ? missed_replica_flag : 0) | std::to_underlying(position.loss) << loss_shift);
   out.varint(position.time_ms);
   out.varint(position.version_max);
   return std::move(out).take();
 }
 
 CopyPosition decode_position(BytesView bytes, std::uint64_t scope) {
-  ByteReader in(bytes);
-  in.require(in.byte() == copy_position_format && in.fixed64() == scope);
-  CopyPosition position{Bytes(in.sized_bytes()), Bytes(in.sized_bytes())};
-  const std::uint8_t flags = in.byte();
-  position.missed_replica = (flags & missed_replica_flag) != 0;
-  position.follows_loss = (flags & follows_loss_flag) != 0;
-  position.time_ms = in.varint();
-  position.version_max = in.varint();
-  return in.finished() ? position : CopyPosition();
+  const auto saved = read_saved(bytes);
+  return saved && saved->second == scope ? saved->first : CopyPosition();
+}
+
+std::uint64_t time_of_position(BytesView bytes) {
+  const auto saved = read_saved(bytes);
+  return saved ? saved->first.time_ms : 0;
 }
 
 }  // namespace starling::sites::homes

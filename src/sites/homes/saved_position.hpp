@@ -10,6 +10,9 @@
 /// neither consensus nor prompt updates. But it does not notice if the home loses writes that were copied after it.
 namespace starling::sites::homes {
 
+/// Whether the home has lost writes that were copied.
+enum class HomeLoss : std::uint8_t { none, possible, certain };
+
 /// How far the copies of one partition have come.
 struct CopyPosition {
   Bytes local{};          ///< wire::PartitionPosition::position
@@ -18,12 +21,10 @@ struct CopyPosition {
   // As in wire::Copied.
   std::uint64_t time_ms{};
   std::uint64_t version_max{};
-  bool follows_loss{};  ///< the first pass has begun because the home has lost writes
+  HomeLoss loss{};  ///< the cause of a first pass
 
   /// Returns a position that reads all keys again.
-  CopyPosition restarted() const {
-    return {.time_ms = time_ms, .version_max = version_max, .follows_loss = follows_loss};
-  }
+  CopyPosition restarted() const { return {.time_ms = time_ms, .version_max = version_max, .loss = loss}; }
   friend bool operator==(const CopyPosition&, const CopyPosition&) = default;
 };
 
@@ -34,5 +35,7 @@ ring::Key position_key(const ring::Ring& ring, ClusterId source, PartitionId par
 Bytes encode_position(const CopyPosition& position, std::uint64_t scope);
 /// Returns the start unless the bytes are a position of this scope.
 CopyPosition decode_position(BytesView bytes, std::uint64_t scope);
+/// Returns the `time_ms` of a position of any scope, or 0.
+std::uint64_t time_of_position(BytesView bytes);
 
 }  // namespace starling::sites::homes
