@@ -160,6 +160,11 @@ Shard::Removals Shard::prepare_linked_join(PartitionId partition, causal::Object
   if (const causal::Seen& uncompared = changes_.uncompared(partition); !uncompared.empty())
     for (const causal::Dot dot : causal::live_dots(stored))
       if (causal::has_dot_or_alias(uncompared, dot)) removals.need_tombstone.push_back(dot);
+  // An outdated tombstone of another site can cover a later value whose own tombstone is reaped there. Their join is
+  // empty, so the replicas that hold the value would take it for a lost row.
+  if (!stored.siblings.empty() && !stored.live() && causal::join_is_empty(causal::fill(stored, seen), incoming))
+    for (const causal::Dot dot : causal::live_dots(incoming))
+      if (!seen.contains(dot)) removals.need_tombstone.push_back(dot);
   removals.is_unexplained = removes_without_write(stored, incoming, seen);
   return removals;
 }

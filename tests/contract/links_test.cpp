@@ -322,6 +322,23 @@ FOR_EACH_DISK("a value that leaves a replica without a write counts as a reaped 
   CHECK_FALSE(further.get("a").live());
 }
 
+FOR_EACH_DISK("a value that an outdated tombstone of the source covers gets a tombstone at the sink") {
+  auto [source, sink, other] = LinkedShards();
+  for (LinkedStore* replica : {&sink, &other}) join_site(*replica, ClusterId{2});
+  replace_value(source, "a", "1");
+  remove(source, "a");
+  causal::Object outdated = source.get("a");  // an excluded replica of the source keeps it
+  pull_link(other, source);
+  deliver(other, "a", replace_value(source, "a", "2"));
+  remove_and_reap(source, "a");
+  outdated.context.join(survey(source).seen.base());
+  merge_linked(sink, {.partition = here, .rows = {{named("a"), causal::encode(outdated)}}});
+
+  pull_within_site(sink, other);
+  pull_within_site(other, sink);
+  CHECK_FALSE(other.get("a").live());
+}
+
 FOR_EACH_DISK("a reader that has a value from a lost replica learns whether a resync has skipped it") {
   auto [source, sink, other] = LinkedShards();
   for (LinkedStore* replica : {&sink, &other}) join_site(*replica, ClusterId{2});
