@@ -130,12 +130,21 @@ void Archivist::restore(const Saved& saved, const backup::SavedKey& key) {
   });
 }
 
-/// Returns whether the newest backup shows that all of the key's saved values were deleted or replaced.
+/// Returns whether the newest backup shows that all of the key's saved values were deleted or replaced. A replacement
+/// must be at a majority here, or reads would find neither value.
 bool Archivist::is_deleted_in_newer_backup(const backup::SavedKey& older) const {
   return std::ranges::any_of(newest_, [&](const auto& entry) {
     if (!entry.second) return false;
     const auto newer = std::ranges::find(entry.second->keys, older.key, &backup::SavedKey::key);
-    return newer != entry.second->keys.end() && std::ranges::all_of(older.state.siblings, [&](const auto& value) {
+    if (newer == entry.second->keys.end()) return false;
+    Op read{.key = number_of(ring::Key::from_bytes(older.key).value()).value_or(0)};
+    history_.record_values(read, newer->state);
+    const auto is_at_majority = [&](OpId id) {
+      const Op& put = history_.ops[id];
+      return put.outcome == Outcome::done && put.strength >= Op::Strength::majority && put.site == world_.config().site;
+    };
+    return std::ranges::all_of(read.values, is_at_majority) &&
+           std::ranges::all_of(older.state.siblings, [&](const auto& value) {
              return newer->state.context.covers(value.dot) && newer->state.find(value.dot) == nullptr;
            });
   });
