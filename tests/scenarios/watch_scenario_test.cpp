@@ -2,6 +2,7 @@
 
 #include "causal/codec.hpp"
 #include "histories/history_scene.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -192,6 +193,36 @@ TEST_CASE("watches: a position expires if the only copy of a delivered write is 
   }
   scene.check_copy(1);
   CHECK(scene.copy.size() == 2);
+}
+
+// Also found by `kvsim --sites --seed 3210000105`, where damage takes the place of the snapshot.
+TEST_CASE("watches: a lost write leaves the copy although its dot is issued again") {
+  WatchScene scene;
+  Host& host = scene.world.host(0);
+  scene.append(2);
+  const auto snapshot = host.disk().copy();
+  for (const HostIndex other : {1, 2})
+    scene.world.host(other).misses = [](const wire::Message& message) {
+      return std::holds_alternative<wire::MergeRequest>(message);
+    };
+  scene.append(1);
+  scene.check_copy();
+  REQUIRE(scene.copy.size() == 3);
+  const Bytes lost = scene.copy.rbegin()->first;
+
+  // The peers restart too, so none of them can expose the rollback.
+  for (const HostIndex each : {0, 1, 2}) {
+    scene.world.host(each).kill();
+    scene.world.host(each).misses = {};
+  }
+  host.disk().restore(snapshot);
+  scene.world.start_all();
+  REQUIRE(scene.all_well(90s));
+  scene.append(1);
+  REQUIRE(scene.ask<port::ScanReply>(port::QueryRequest{scene.range}).items.size() == 3);
+
+  for (int polls = 0; !scene.poll(); ++polls) REQUIRE(polls < 20);
+  check_known_fault("a watch keeps a write that an unnoticed rollback has lost", !scene.copy.contains(lost));
 }
 
 TEST_CASE("watches: a restore that only removes a sibling is delivered") {
