@@ -91,10 +91,12 @@ TEST_CASE("linked sites keep their promises, and each of their rules, faults and
   Coverage coverage;
   PathCounts paths;
   std::set<FaultKind> kinds;
-  // Few writes follow a failover, so in fewer seeds one run with a wrong clock would decide the share of `fencing`.
+  // The bounds are for the first 40 seeds. Few writes follow a failover, so `fencing` needs more: otherwise one run
+  // with a wrong clock would decide its share.
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    const TrialResult result = run_trial({.seed = seed, .sites = true});
+    TrialResult result = run_trial({.seed = seed, .sites = true});
     for (const auto& [path, count] : result.paths) paths[path] += count;
+    if (seed > 40) std::erase_if(result.coverage.rules, [](const auto& rule) { return rule.first != "fencing"; });
     coverage.add(result.coverage);
     for (const auto& [kind, count] : result.faults_by_kind)
       if (kind >= FaultKind::site_cut) kinds.insert(kind);
