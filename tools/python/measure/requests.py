@@ -18,8 +18,11 @@ CONNECTIONS_MAX = 48  # to the Redis and the HTTP port of each node
 class Pool:
     """Connections to one port of all nodes. A request that finds none free is refused, as by a client's own pool."""
 
-    def __init__(self, addresses: list[str], login: Login, greeting: bytes = b""):
-        self.login, self.greeting = login, greeting
+    def __init__(self, addresses: list[str], login: Login, greeting: bytes,
+                 read: Callable[[asyncio.StreamReader], Awaitable[str]]):
+        """`greeting` logs in, or the node would close an unused connection. `read` takes one response, and returns
+        its error or an empty text."""
+        self.login, self.greeting, self.read = login, greeting, read
         self.addresses = addresses
         self.idle: list[tuple[asyncio.StreamReader, asyncio.StreamWriter]] = []
 
@@ -27,14 +30,13 @@ class Pool:
         """Opens all connections, so that their handshakes are no part of the load."""
         self.idle = [await self.open(address) for address in self.addresses * CONNECTIONS_MAX]
 
-    async def exchange(self, request: bytes, read: Callable[[asyncio.StreamReader], Awaitable[str]]) -> None:
-        """`read` takes one response, and returns its error or an empty text."""
+    async def exchange(self, request: bytes) -> None:
         if not self.idle:
             raise starling.Refused("OVERLOADED", "all connections are busy")
         reader, writer = self.idle.pop(0)
         writer.write(request)
         try:
-            error = await read(reader)
+            error = await self.read(reader)
         except (ConnectionError, asyncio.IncompleteReadError) as broken:
             raise starling.InDoubt("CONNECTION_LOST", "the connection was closed") from broken
         self.idle.append((reader, writer))
@@ -45,9 +47,9 @@ class Pool:
         host, _, port = address.rpartition(":")
         reader, writer = await asyncio.open_connection(host, port, ssl=self.login.tls,
                                                        server_hostname="starling.cluster")
-        if self.greeting:
-            writer.write(self.greeting)
-            await reader.readline()
+        writer.write(self.greeting)
+        if error := await self.read(reader):
+            raise ValueError(f"cannot log in at {address}: {error}")
         return reader, writer
 
     def close(self) -> None:
@@ -74,10 +76,11 @@ class Requests:
     def __init__(self, cluster: Cluster, client: starling.AsyncClient):
         self.client, self.bucket = client, client.bucket(BUCKET)
         self.value = os.urandom(VALUE_BYTES)
-        self.token = cluster.user.token
-        self.redis_pool, self.http_pool = (
-            Pool([node.settings[setting] for node in cluster.members], cluster.user, greeting)
-            for setting, greeting in (("listen.redis", f"AUTH {self.token}\r\n".encode()), ("listen.http", b"")))
+        self.http_head = f"HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {cluster.user.token}\r\n"
+        self.redis_pool = Pool([node.settings["listen.redis"] for node in cluster.members], cluster.user,
+                               f"AUTH {cluster.user.token}\r\n".encode(), read_redis_reply)
+        self.http_pool = Pool([node.settings["listen.http"] for node in cluster.members], cluster.user,
+                              f"GET /v2/kv/cold0?bucket={BUCKET} {self.http_head}\r\n".encode(), read_http_response)
 
     async def prepare(self) -> None:
         """Stores what the requests read. The rows of `get` and `overwrite` are more than a node's cache holds."""
@@ -121,9 +124,8 @@ class Requests:
 
     async def redis(self, key: str) -> None:
         request = b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (len(key), key.encode(), VALUE_BYTES, self.value)
-        await self.redis_pool.exchange(request, read_redis_reply)
+        await self.redis_pool.exchange(request)
 
     async def http(self, key: str) -> None:
-        head = (f"PUT /v2/kv/{key}?bucket={BUCKET}&replace=true HTTP/1.1\r\nHost: localhost\r\n"
-                f"Authorization: Bearer {self.token}\r\nContent-Length: {VALUE_BYTES}\r\n\r\n")
-        await self.http_pool.exchange(head.encode() + self.value, read_http_response)
+        head = f"PUT /v2/kv/{key}?bucket={BUCKET}&replace=true {self.http_head}Content-Length: {VALUE_BYTES}\r\n\r\n"
+        await self.http_pool.exchange(head.encode() + self.value)
