@@ -111,7 +111,9 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
   }
   if (const Features missing = call.request.needs() & ~call.asked->features(); missing != 0)
     return finish_failed(msgid, call, missing_features_error(call, missing));
-  if (call.token && !call.watch_until && !admit(msgid, call, was_held)) return;
+  // Watches and administration are exempt from the node's window and the retry budget.
+  const bool is_throttled = (call.token || call.request.method().has(protocol::cursor)) && !call.watch_until;
+  if (is_throttled && !admit(msgid, call, was_held)) return;
   call.attempt_began = Loop::now();
   if (call.watch_until) {
     // Silence is normal for so long. The endpoint's greetings detect a frozen node meanwhile.

@@ -40,16 +40,9 @@ constexpr Bound bounds[] = {
     {"watches", 2'000, 0.2},
 };
 constexpr Bound site_bounds[] = {
-    {"crossing", 30'000, 0.05},
-    {"sites agree", 1'000, 0},
-    {"later wins", 2'000, 0.5},
-    {"homes", 3'000, 3},
-    {"copies", 1'000, 0.5},
-    {"fencing", 50, 15},
-    {"expiry", 15'000, 1},
-    {"no lost row", 40'000, 0},
-    {"whole values", 1'000, 0.2},
-    {"change feed", 15, 10},
+    {"crossing", 30'000, 0.05},   {"sites agree", 1'000, 0}, {"later wins", 2'000, 0.5}, {"homes", 3'000, 3},
+    {"copies", 1'000, 0.5},       {"fencing", 50, 15},       {"expiry", 15'000, 1},      {"no lost row", 40'000, 0},
+    {"whole values", 1'000, 0.2}, {"change feed", 15, 10},
 };
 
 double excused_percent(const Coverage::Count& count) {

@@ -168,7 +168,7 @@ class Dispatcher:
             if call.request.features and not set(call.request.features).issubset(node.features):
                 call.node = node
                 return self._attempt_failed(msgid, call, _too_old(node, call.request), now)
-            if call.request.token is not None and not call.request.waits and not self._admit(msgid, call, node, now):
+            if call.request.is_throttled and not self._admit(msgid, call, node, now):
                 return None
             if failure := call.error or call.in_doubt:
                 _log_retry(call.request.method, node, failure)

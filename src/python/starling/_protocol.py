@@ -114,6 +114,11 @@ class Request(NamedTuple):
     def is_scan(self) -> bool:
         return ".scan" in self.method or self.method == "item.collections"
 
+    @property
+    def is_throttled(self) -> bool:
+        """Whether the node's window and the retry budget apply. Watches and administration are exempt."""
+        return (self.token is not None or self.is_scan) and not self.waits
+
     def message(self, msgid: int) -> bytes:
         return b"\x94" + pack((0, msgid, self.method))[1:] + self.params  # 0x94 begins an array of four
 

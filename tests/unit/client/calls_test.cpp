@@ -293,6 +293,21 @@ TEST_CASE("keys may be any range of texts") {
   CHECK(client.mget(std::vector<std::string>{"z"}).at(0)->values.front() == "z");
 }
 
+TEST_CASE("the retries of scans are rationed like those of other calls") {
+  std::atomic<int> attempts = 0;
+  FakeNode node("a", [&](std::string_view, wire::Reader) -> std::optional<FakeNode::Reply> {
+    ++attempts;
+    return FakeNode::error("OVERLOADED", "wait");
+  });
+  constexpr int scans = 200;
+  std::latch ended(scans);
+  api::Client client = client_of({node.address()}, {.timeout = 1s});
+  for (int scan = 0; scan < scans; ++scan)
+    client.scan({}, [&](const api::Result<api::ScanPage>&) { ended.count_down(); });
+  ended.wait();
+  CHECK(attempts.load() <= 2 * scans);
+}
+
 TEST_CASE("a listener hears of connections, repetitions, and how each call has ended") {
   std::atomic<int> calls = 0;
   FakeNode node("a", [&](std::string_view method, wire::Reader params) -> std::optional<FakeNode::Reply> {

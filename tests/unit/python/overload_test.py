@@ -39,6 +39,12 @@ class Overload(unittest.TestCase):
                          {(starling.Refused, "OVERLOADED")})
         self.assertLessEqual(len(cluster.requests), 200 + 100 + 5 * 10)
 
+    def test_retries_of_scans_are_bounded_too(self):
+        cluster = FakeCluster(lambda *_: overloaded(20))
+        calls = [call for _ in range(200) for call in next(cluster.ops.call("kv.scan", ({},)))]
+        cluster.run(iter([calls]))
+        self.assertLessEqual(len(cluster.requests), 200 + 100 + 5 * 10)
+
     def test_batch_succeeds_after_every_call_was_refused_once(self):
         seen = set()
 
