@@ -14,7 +14,7 @@ constexpr Duration ring_refresh_period = 30s;
 constexpr Duration ring_refresh_pause = 1s;                  ///< after a failure, and while there is no ring yet
 constexpr Duration settled_after = 2 * ring_refresh_period;  ///< others have heard of it by then
 constexpr Duration search_period = 2s;                       ///< while a member is not found at its address
-constexpr Duration slow_write = 250ms;         ///< the ring may name a slow disk by now
+constexpr Duration slow_write = 250ms;                       ///< the ring may name a slow disk by now
 constexpr std::size_t spare_max = 1024;
 constexpr std::chrono::milliseconds busy_tick = 20ms;
 constexpr std::chrono::milliseconds idle_tick = 100ms;
@@ -354,9 +354,9 @@ void Dispatcher::stop() {
 }
 
 void Dispatcher::refresh_ring() {
-  next_refresh_ = Loop::now() + (!router_.view().known()          ? ring_refresh_pause
+  next_refresh_ = Loop::now() + (!router_.view().known()         ? ring_refresh_pause
                                  : router_.reaches_all_members() ? ring_refresh_period
-                                                         : search_period);
+                                                                 : search_period);
   if (std::exchange(refreshing_, true)) return;
   auto call = std::make_unique<Call>();
   call->request.begin(protocol::method("cluster.ring"), {});
