@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/backoff.hpp"
 #include "sites/commands/losses.hpp"
 #include "sites/runner/calls.hpp"
 #include "sites/runner/foreign_answers.hpp"
@@ -11,6 +12,9 @@ namespace {
 
 /// Short enough for a command at the source to get the result.
 constexpr Duration deferred_scan_time = 5s;
+/// After a failure. A comparison loads both sites, also if it fails at its end.
+constexpr Duration first_pause = 500ms;
+constexpr Duration longest_pause = 8s;
 
 }  // namespace
 
@@ -28,7 +32,7 @@ DeferredResumes::DeferredResumes(LocalSite& local, const homes::Service& homes)
 
 void DeferredResumes::poll() {
   const ring::Sites& sites = runner_.ring().policy().sites;
-  std::erase_if(begun_, [&](const auto& entry) { return sites.find_link(entry.first.first) == nullptr; });
+  std::erase_if(attempts_, [&](const auto& entry) { return sites.find_link(entry.first.first) == nullptr; });
   for (const ring::Link& link : sites.links) {
     compare(link, Owner::link, link.resume.id);
     if (const ring::Consumer* consumer = sites.find_consumer(link.cluster))
@@ -38,9 +42,15 @@ void DeferredResumes::poll() {
 }
 
 void DeferredResumes::compare(const ring::Link& link, Owner owner, std::uint64_t id) {
-  if (id == 0 || std::exchange(begun_[{link.cluster, owner}], id) == id) return;
-  const auto on_concluded = [this, key = std::pair(link.cluster, owner)](const Result<wire::Acknowledged>& done) {
-    if (!done) begun_.erase(key);  // the next poll tries again
+  if (id == 0) return;
+  Attempt& attempt = attempts_[{link.cluster, owner}];
+  if (attempt.id != id) attempt = {.id = id, .due = runner_.now()};
+  if (!attempt.due || runner_.now() < *attempt.due) return;
+  attempt.due.reset();
+  const auto on_concluded = [this, key = std::pair(link.cluster, owner), id](const Result<wire::Acknowledged>& done) {
+    const auto last = attempts_.find(key);
+    if (done || last == attempts_.end() || last->second.id != id) return;
+    last->second.due = runner_.now() + backoff(first_pause, longest_pause, last->second.failures++);
   };
   const auto on_checked = [this, link, owner, id, on_concluded](const Result<LossReport>& losses) {
     if (!losses) return on_concluded(std::unexpected(losses.error()));

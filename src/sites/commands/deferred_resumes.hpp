@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "sites/homes/service.hpp"
@@ -22,6 +23,12 @@ class DeferredResumes {
  private:
   /// What has the pending resume.
   enum class Owner : std::uint8_t { link, consumer, source };
+  /// The comparisons for one resume.
+  struct Attempt {
+    std::uint64_t id{};
+    std::optional<Instant> due{};  ///< unset while one runs, and after its success
+    std::uint32_t failures{};
+  };
 
   void compare(const ring::Link& link, Owner owner, std::uint64_t id);
   void conclude(const std::string& name, ring::SitesChange::Scope scope, ring::DeferredResume outcome,
@@ -30,7 +37,7 @@ class DeferredResumes {
   LocalSite& local_;
   Runner& runner_;
   const homes::Service& homes_;
-  std::map<std::pair<ClusterId, Owner>, std::uint64_t> begun_;  ///< the last resume that is compared or concluded
+  std::map<std::pair<ClusterId, Owner>, Attempt> attempts_;
 };
 
 }  // namespace starling::sites
