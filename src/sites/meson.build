@@ -1,5 +1,5 @@
 sites_sources = files('commands/add.cpp', 'commands/collisions.cpp', 'commands/deferred_resumes.cpp',
-  'commands/losses.cpp', 'commands/resume.cpp', 'commands/site_map.cpp',
+  'commands/loss.cpp', 'commands/losses.cpp', 'commands/resume.cpp', 'commands/site_map.cpp',
   'commands/verify.cpp', 'commands/wait.cpp', 'compare/comparison.cpp', 'compare/digest_walk.cpp',
   'compare/digests.cpp', 'homes/copier.cpp', 'homes/discards.cpp', 'homes/drain.cpp', 'homes/exchange.cpp',
   'homes/first_homes.cpp', 'homes/moves.cpp', 'homes/promotion.cpp', 'homes/saved_position.cpp', 'homes/selection.cpp',

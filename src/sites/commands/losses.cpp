@@ -12,6 +12,7 @@
 
 #include "base/printable.hpp"
 #include "causal/site_actor.hpp"
+#include "sites/commands/loss.hpp"
 #include "sites/commands/site_map.hpp"
 #include "sites/compare/comparison.hpp"
 
@@ -21,84 +22,6 @@ namespace {
 
 /// Lets a write that is crossing just now reach a majority.
 constexpr Duration recheck_delay = 500ms;
-/// A term above this one is the time of a forced promotion.
-constexpr std::uint64_t counted_term_max = std::uint64_t{1} << 40;
-
-bool is_visible(const wire::WriteDigest& write) { return !write.hidden; }
-bool has_value(const wire::RowDigest& row) { return std::ranges::any_of(row.writes, is_visible); }
-/// Returns whether a client can see the value, at the site that holds it or at a standby.
-bool is_in_use(const wire::WriteDigest& write) { return is_visible(write) || write.is_awaited; }
-
-causal::Dot dot_of(const wire::WriteDigest& write) { return {write.actor, write.n}; }
-bool beats(const wire::WriteDigest& one, const wire::WriteDigest& other) {
-  return !one.is_kept && !other.is_kept && std::pair(one.hlc, dot_of(one)) > std::pair(other.hlc, dot_of(other));
-}
-
-/// What one site would lose to the source of a flow.
-struct Loss {
-  ClusterId site;
-  ClusterId source;
-  const SiteMap::Site& holder;
-  const SiteMap::Site& remover;      ///< the source
-  std::vector<ClusterId> exposed{};  ///< the consumers of the site that could not be asked
-  std::uint64_t keys{};              ///< that it has
-  std::uint64_t deleted{};
-  std::uint64_t replaced{};
-  std::uint64_t own{};         ///< of both, the keys that its own clients have written or extended
-  std::uint64_t of_exposed{};  ///< and those that the clients of `exposed` have, or may have
-  Bytes example{};
-  bool is_sample{};
-
-  /// Returns whether the value has a touch that the site has not got.
-  static bool has_new_touch(const wire::WriteDigest& write, const SiteMap::Site& at, std::size_t partition) {
-    return write.toucher && !at.seen[partition].seen.contains({write.toucher, write.touch_n});
-  }
-
-  std::vector<wire::WriteDigest> lost_values(const wire::RowDigest& held, const wire::RowDigest& other,
-                                             std::size_t partition) const {
-    std::vector<wire::WriteDigest> lost;
-    for (const wire::WriteDigest& write : held.writes) {
-      const auto same = std::ranges::find(other.writes, dot_of(write), dot_of);
-      const bool was_removed = same == other.writes.end() && remover.seen[partition].seen.contains(dot_of(write));
-      // Of concurrent touches, the longest wins.
-      const bool was_shortened = same != other.writes.end() && same->hidden &&
-                                 has_new_touch(*same, holder, partition) && !has_new_touch(write, remover, partition);
-      const auto wins = [&](const wire::WriteDigest& one) {
-        return beats(one, write) && held.content != other.content && !holder.seen[partition].seen.contains(dot_of(one));
-      };
-      if (is_visible(write) ? was_removed || was_shortened || std::ranges::any_of(other.writes, wins)
-                            : was_removed && write.is_awaited)
-        lost.push_back(write);
-    }
-    return lost;
-  }
-};
-
-/// Returns whether the source has later dots of an actor that both know. A restored copy has none beyond its origin.
-bool has_continued(const Loss& loss) {
-  for (std::size_t at = 0; at < loss.remover.seen.size(); ++at) {
-    const causal::VersionVector own = loss.holder.seen[at].seen.maxima();
-    const causal::VersionVector theirs = loss.remover.seen[at].seen.maxima();
-    if (std::ranges::any_of(own.entries(), [&](causal::Dot last) { return theirs[last.actor] > last.n; })) return true;
-  }
-  return false;
-}
-
-/// After a migration or a restore, a site's data has the actors of another. So its history decides whether a new link
-/// may delete some: a standby only catches up, unless its source has been emptied.
-bool harms_production(const Loss& loss, const ring::Homes& homes) {
-  const ring::Home& home = homes.others;
-  if (home.term == 0 && !has_continued(loss)) return loss.deleted + loss.replaced > 0;
-  if (loss.deleted == 0) return false;
-  if (home.term == 0) return 2 * loss.deleted > loss.keys;
-  const bool was_promoted = home.failovers == 0 || home.term > counted_term_max;
-  return loss.deleted == loss.keys || (homes.is_shared() ? home.site == loss.site : was_promoted);
-}
-
-/// Otherwise the same holds only for a home that would lose most of its keys.
-bool empties_home(const Loss& loss, const ring::Homes& homes) {
-  return homes.others.site == loss.site && 2 * loss.deleted > loss.keys;
-}
 
 /// Compares the source of each flow with each site that the flow reaches, all at once.
 class LossCheck : public std::enable_shared_from_this<LossCheck> {
@@ -232,10 +155,10 @@ class LossCheck : public std::enable_shared_from_this<LossCheck> {
     };
     for (const wire::WriteDigest& write : loss.lost_values(held, other, partition)) {
       add_author(write.actor);
-      if (may_ignore_touches(loss) && Loss::has_new_touch(write, loss.remover, partition)) add_author(write.toucher);
+      if (may_ignore_touches(loss) && has_new_touch(write, loss.remover, partition)) add_author(write.toucher);
       is_of_exposed |= write.is_awaited;
     }
-    ++(has_value(other) ? loss.replaced : loss.deleted);
+    ++(std::ranges::all_of(other.writes, &wire::WriteDigest::hidden) ? loss.deleted : loss.replaced);
     if (loss.example.empty() || ((is_own || is_of_exposed) && loss.own + loss.of_exposed == 0)) loss.example = key;
     loss.own += is_own ? 1 : 0;
     loss.of_exposed += is_of_exposed ? 1 : 0;
