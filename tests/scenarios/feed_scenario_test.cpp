@@ -138,6 +138,24 @@ TEST_CASE("feed: a position expires only once no replica can name its reaped del
   CHECK(scene.reader.restarts.contains("reaped"));
 }
 
+TEST_CASE("feed: a lost write leaves the copy although its dot is issued again") {
+  for (const std::size_t lost : {1, 50}) {
+    CAPTURE(lost);
+    FeedScene scene(1);
+    scene.fill(2);
+    scene.check_copy();
+    scene.lose_writes_unnoticed([&] {
+      for (std::size_t i = 0; i < lost; ++i)
+        scene.run(port::PutRequest{.key = FeedScene::numbered(i, "lost"), .w = {QuorumLevel::Kind::one}});
+      while (!scene.reader.poll(0)) continue;
+      REQUIRE(scene.reader.copy.size() == 2 + lost);
+    });
+    scene.fill(lost, "v", "new");
+    scene.check_copy();
+    CHECK(scene.reader.restarts.contains("rollback"));
+  }
+}
+
 TEST_CASE("feed: tombstones wait until a consumer has passed a position behind them") {
   FeedScene scene(1);
   scene.run(port::PolicyRequest{ring::policy_change({.kind = ring::SitesChange::Kind::add_consumer, .name = "index"})});

@@ -52,6 +52,27 @@ struct Scene {
     REQUIRE(all_well(20s));
   }
 
+  void keep_writes_on_first_node() {
+    for (HostIndex host = 1; host < world.hosts(); ++host)
+      world.host(host).misses = [](const wire::Message& message) {
+        return std::holds_alternative<wire::MergeRequest>(message);
+      };
+  }
+
+  /// Keeps the writes of `write` on node 0, and then rolls them back. The peers restart too, so none of them notices.
+  void lose_writes_unnoticed(const std::function<void()>& write) {
+    const auto snapshot = world.host(0).disk().copy();
+    keep_writes_on_first_node();
+    write();
+    for (HostIndex host = 0; host < world.hosts(); ++host) {
+      world.host(host).kill();
+      world.host(host).misses = {};
+    }
+    world.host(0).disk().restore(snapshot);
+    world.start_all();
+    REQUIRE(all_well(90s));
+  }
+
   /// All nodes are started anew with this setting.
   void send_before_sync() {
     for (HostIndex host = 0; host < world.hosts(); ++host) {

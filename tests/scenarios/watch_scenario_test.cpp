@@ -1,8 +1,7 @@
 #include <fmt/format.h>
 
 #include "causal/codec.hpp"
-#include "histories/history_scene.hpp"
-#include "support/known_fault.hpp"
+#include "histories/expiry_scene.hpp"
 
 namespace starling::sim {
 namespace {
@@ -174,10 +173,7 @@ TEST_CASE("watches: a position expires if the only copy of a delivered write is 
   Host& host = scene.world.host(0);
   scene.append(2);
   const auto snapshot = host.disk().copy();
-  for (const HostIndex other : {1, 2})
-    scene.world.host(other).misses = [](const wire::Message& message) {
-      return std::holds_alternative<wire::MergeRequest>(message);
-    };
+  scene.keep_writes_on_first_node();
   scene.append(1);
   scene.check_copy();
   REQUIRE(scene.copy.size() == 3);
@@ -198,31 +194,54 @@ TEST_CASE("watches: a position expires if the only copy of a delivered write is 
 // Also found by `kvsim --sites --seed 3210000105`, where damage takes the place of the snapshot.
 TEST_CASE("watches: a lost write leaves the copy although its dot is issued again") {
   WatchScene scene;
-  Host& host = scene.world.host(0);
   scene.append(2);
-  const auto snapshot = host.disk().copy();
-  for (const HostIndex other : {1, 2})
-    scene.world.host(other).misses = [](const wire::Message& message) {
-      return std::holds_alternative<wire::MergeRequest>(message);
-    };
-  scene.append(1);
-  scene.check_copy();
-  REQUIRE(scene.copy.size() == 3);
-  const Bytes lost = scene.copy.rbegin()->first;
-
-  // The peers restart too, so none of them can expose the rollback.
-  for (const HostIndex each : {0, 1, 2}) {
-    scene.world.host(each).kill();
-    scene.world.host(each).misses = {};
+  std::size_t lost = 1;
+  std::function<void()> write = [&] { scene.append(lost); };
+  std::function<void()> write_again = write;
+  const port::PutRequest put{.key = WatchScene::item("k"), .value = "lost"};
+  SUBCASE("to another item") {}
+  SUBCASE("to the same item") {
+    write = [&] { scene.ask<port::PutReply>(port::PutRequest{.key = put.key, .value = "lost", .w = one_replica}); };
+    write_again = [&] { scene.ask<port::PutReply>(port::PutRequest{.key = put.key, .value = "new"}); };
   }
-  host.disk().restore(snapshot);
-  scene.world.start_all();
-  REQUIRE(scene.all_well(90s));
-  scene.append(1);
-  REQUIRE(scene.ask<port::ScanReply>(port::QueryRequest{scene.range}).items.size() == 3);
+  SUBCASE("after a delete") {
+    const Bytes context = scene.ask<port::PutReply>(put).context;
+    write = [&, context] {
+      scene.ask<port::PutReply>(
+          port::PutRequest{.key = put.key, .tombstone = true, .context = context, .w = one_replica});
+    };
+  }
+  SUBCASE("more of them than a position can name") { lost = 50; }
+  scene.check_copy();
 
-  for (int polls = 0; !scene.poll(); ++polls) REQUIRE(polls < 20);
-  check_known_fault("a watch keeps a write that an unnoticed rollback has lost", !scene.copy.contains(lost));
+  scene.lose_writes_unnoticed([&] {
+    write();
+    scene.check_copy();
+    const std::size_t delivered = scene.delivered;
+    scene.check_copy();
+    CHECK(scene.delivered == delivered);
+    CHECK(scene.position.size() < 300);
+  });
+  write_again();
+  scene.check_copy();
+  CHECK(scene.restarts.contains("rollback"));
+}
+
+TEST_CASE("watches: a write that only one replica had does not expire the position unless it is lost") {
+  WatchScene scene;
+  scene.append(600);
+  scene.keep_writes_on_first_node();
+  scene.append(3);
+  scene.check_copy();
+  for (const HostIndex host : {1, 2}) scene.world.host(host).misses = {};
+  SUBCASE("the nodes restart") {
+    scene.restart_all();
+    scene.world.run_for(60s);
+  }
+  SUBCASE("it is deleted and reaped") { scene.clear_and_reap(); }
+  scene.check_copy();
+  CHECK(scene.restarts.empty());
+  CHECK(scene.position.size() < 100);
 }
 
 TEST_CASE("watches: a restore that only removes a sibling is delivered") {
