@@ -104,7 +104,7 @@ Progress ChangesRequest::on_items(storage::ScanAnswer joined, Step& step) {
   found_ = {{}, Bytes(joined.complete_to.key()), std::move(joined.seen)};
   for (const storage::ScannedRow& row : joined.rows) found_.names.emplace_back(row.key.key());
   is_quiet_ &= found_.names.empty();
-  if (position().reads_unconfirmed()) add_unconfirmed_names();
+  add_unconfirmed_names();
   return found_.names.empty() ? end_page({}, step) : Progress::next_stage;
 }
 
@@ -122,9 +122,8 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
   WatchPosition& at = position();
   at.add_known(joined.seen);
   found_.seen = found_.seen.intersection(joined.seen);  // a replica of the first round may have failed
-  const bool is_complete = joined.seen.covers(at.covered);
   // These states may be older than some that the consumer has. Those are then to be delivered again.
-  at.covered = at.covered.intersection(joined.seen);
+  if (found_.names.size() > found_.unnamed.size()) at.covered = at.covered.intersection(joined.seen);
   if (!joined.complete_to.bytes.empty()) found_.reached = joined.complete_to.key();
   std::vector<port::ScanReply::Item> items;
   std::vector<causal::Dot> unsettled;
@@ -140,10 +139,11 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
     storage::ScannedRow row = next != joined.rows.end() && next->key.key() == name
                                   ? std::move(*next++)
                                   : storage::ScannedRow{storage::item_key(request().range, name), joined.absent};
-    const auto verdict = at.unconfirmed.on_read(
-        name, writes_of(row, step), {at.covered, !std::ranges::contains(found_.unnamed, name), is_complete});
-    if (verdict == UnconfirmedRows::Verdict::restart) return give_up(position_expired(writes_lost), step);
-    if (verdict == UnconfirmedRows::Verdict::skip) continue;
+    if (std::ranges::contains(found_.unnamed, name)) {
+      if (at.unconfirmed.confirm(name, writes_of(row, step), joined.seen, at.covered)) continue;
+      return give_up(position_expired(writes_lost), step);
+    }
+    at.unconfirmed.on_delivered(name, writes_of(row, step));
     add_unshared(row.object, unsettled);
     auto item = show_row(row, request().names_only, step);
     if (!item) return give_up(std::move(item.error()), step);

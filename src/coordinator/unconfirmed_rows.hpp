@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <ranges>
@@ -20,22 +19,15 @@ namespace starling::coordinator {
 /// The list is short. If more rows differ, the first ones stand for all.
 class UnconfirmedRows {
  public:
-  enum class Verdict : std::uint8_t {
-    deliver,  ///< the consumer may lack this state
-    skip,     ///< it has this state
-    restart,  ///< the row has changed without a write, so a delivered write is lost
-  };
-  /// The circumstances of a read.
-  struct Read {
-    const causal::Seen& covered;  ///< as in the position
-    bool is_named{};              ///< the search for changes has found the row
-    bool is_complete{};           ///< the replicas have seen all that the position covered
-  };
+  /// Records a row that is delivered.
+  void on_delivered(BytesView name, const port::RowWrites& row);
+  /// Judges a listed row that no replica has named as changed. Returns false if a delivered write is lost. `seen` is
+  /// that of the replicas read, and `covered` that of the position.
+  [[nodiscard]] bool confirm(BytesView name, const port::RowWrites& row, const causal::Seen& seen,
+                             const causal::Seen& covered);
 
-  Verdict on_read(BytesView name, const port::RowWrites& row, const Read& read);
-
-  bool empty() const { return digests_.empty(); }
-  auto names() const { return std::views::keys(digests_); }
+  bool empty() const { return rows_.empty(); }
+  auto names() const { return std::views::keys(rows_); }
 
   void write(ByteWriter& out) const;
   static UnconfirmedRows read(ByteReader& in);
@@ -44,7 +36,7 @@ class UnconfirmedRows {
  private:
   bool is_full() const;
 
-  std::map<Bytes, std::uint32_t, std::less<>> digests_;  ///< of the delivered states
+  std::map<Bytes, port::RowWrites, std::less<>> rows_;  ///< as delivered
 };
 
 }  // namespace starling::coordinator

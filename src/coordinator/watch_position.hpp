@@ -55,8 +55,6 @@ struct WatchPosition {
   };
 
   bool is_new() const { return first_pass && reached.empty(); }
-  /// Returns whether this page is to read the unconfirmed rows. While a write is missing, they could only seem lost.
-  bool reads_unconfirmed() const { return missing_since.unix_ms == 0; }
   /// Returns the cause if the consumer's copy can no longer be brought up to date. Records the present history.
   std::optional<std::string_view> check(const Findings& found);
   /// Leaves out what may be a reference (causal/abbreviation.hpp).

@@ -89,7 +89,7 @@ std::optional<NamedPage> PartitionPass::take_names(PartitionNames names) {
     // A replica that has forgotten deletes does not speak for all that it has seen.
     if (position.first_pass || !answer.lacks_deletes || planted(Bug::feed_ignores_reaping)) page.seen.join(answer.seen);
   }
-  if (position.reads_unconfirmed()) add_unconfirmed_keys(page);
+  add_unconfirmed_keys(page);
   std::ranges::sort(page.keys);
   page.keys.erase(std::ranges::unique(page.keys).begin(), page.keys.end());
   if (!page.reached.bytes.empty()) page.keys.erase(std::ranges::upper_bound(page.keys, page.reached), page.keys.end());
@@ -124,25 +124,23 @@ void PartitionPass::take_states(NamedPage page, port::StatesReply read, bool all
   const causal::Seen seen = seen_by_readers(read, page.names);
   position.add_known(seen);
   position.add_unsettled(read.unsettled);
-  const bool is_complete = seen.covers(position.covered);
+  const auto is_named = [&](const port::KeyState& state) { return !std::ranges::contains(page.unnamed, state.key); };
   // These states may be older than some that the reader has. Those are then to be delivered again.
-  position.covered = position.covered.intersection(seen);
+  if (std::ranges::any_of(read.states, is_named)) position.covered = position.covered.intersection(seen);
   page.seen = page.seen.intersection(seen);  // a replica of the first round may have failed
   for (auto&& [state, row] : std::views::zip(read.states, read.rows)) {
-    using Verdict = coordinator::UnconfirmedRows::Verdict;
-    const Verdict verdict = position.unconfirmed.on_read(
-        state.key.bytes, row, {position.covered, !std::ranges::contains(page.unnamed, state.key), is_complete});
-    if (verdict == Verdict::restart) {
+    if (!is_named(state)) {
+      if (position.unconfirmed.confirm(state.key.bytes, row, seen, position.covered)) continue;
       error = expired(coordinator::writes_lost);
       return;
     }
+    position.unconfirmed.on_delivered(state.key.bytes, row);
     for (const causal::Dot& dot : row.dots) {
       if (!seen.contains(dot)) continue;
       page.seen.add(dot);  // perhaps written since the first round
       position.add_delivered(dot);
     }
-    if (verdict == Verdict::deliver && (!state.deleted || !position.first_pass || all_deletes))
-      changes.push_back(std::move(state));
+    if (!state.deleted || !position.first_pass || all_deletes) changes.push_back(std::move(state));
   }
   advance(page);
 }

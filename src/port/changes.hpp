@@ -63,6 +63,7 @@ struct RowWrites {
   std::vector<causal::Dot> dots{};  ///< of its siblings
   std::uint32_t digest{};           ///< of its values; it also tells two writes with one dot apart
   bool replicas_differ{};           ///< about its plain values
+  friend bool operator==(const RowWrites&, const RowWrites&) = default;
 };
 
 struct StatesReply {

@@ -156,6 +156,20 @@ TEST_CASE("feed: a lost write leaves the copy although its dot is issued again")
   }
 }
 
+TEST_CASE("feed: replicas that lack a delivered write neither delete it nor expire the position") {
+  FeedScene scene(1);
+  scene.reader.request.limit = 1;
+  scene.keep_writes_on_first_node();
+  for (std::size_t i = 0; i < 5; ++i)
+    scene.run(port::PutRequest{.key = FeedScene::numbered(i), .w = {QuorumLevel::Kind::one}});
+  for (int polls = 0; polls < 30; ++polls) {
+    const std::size_t before = scene.reader.copy.size();
+    scene.reader.poll(polls % 3);
+    CHECK(scene.reader.copy.size() >= before);
+  }
+  CHECK(scene.reader.restarts.empty());
+}
+
 TEST_CASE("feed: tombstones wait until a consumer has passed a position behind them") {
   FeedScene scene(1);
   scene.run(port::PolicyRequest{ring::policy_change({.kind = ring::SitesChange::Kind::add_consumer, .name = "index"})});

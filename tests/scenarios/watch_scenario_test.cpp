@@ -220,7 +220,7 @@ TEST_CASE("watches: a lost write leaves the copy although its dot is issued agai
     const std::size_t delivered = scene.delivered;
     scene.check_copy();
     CHECK(scene.delivered == delivered);
-    CHECK(scene.position.size() < 300);
+    CHECK(scene.position.size() < 400);
   });
   write_again();
   scene.check_copy();
@@ -242,6 +242,21 @@ TEST_CASE("watches: a write that only one replica had does not expire the positi
   scene.check_copy();
   CHECK(scene.restarts.empty());
   CHECK(scene.position.size() < 100);
+}
+
+TEST_CASE("watches: replicas that lack a delivered write neither delete it nor expire the position") {
+  for (const std::uint32_t limit : {0U, 1U}) {
+    WatchScene scene;
+    scene.keep_writes_on_first_node();
+    scene.append(5);
+    for (int polls = 0; polls < 30; ++polls) {
+      const std::size_t before = scene.copy.size();
+      scene.poll(limit, polls % 3);
+      CHECK(scene.copy.size() >= before);
+    }
+    CHECK(scene.restarts.empty());
+    if (limit == 0) CHECK(scene.delivered == 5);
+  }
 }
 
 TEST_CASE("watches: a restore that only removes a sibling is delivered") {
