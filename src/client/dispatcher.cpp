@@ -128,9 +128,12 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
 
 bool Dispatcher::admit(std::uint32_t msgid, Call& call, bool was_held) {
   NodeWindow& window = call.asked->window();
-  // A write in doubt has nothing to lose by a late attempt, and goes first.
+  window.on_call(call.began);
+  // A write in doubt has nothing to lose by a late attempt, and goes first. Nor has a read, unless younger calls wait.
   const Duration timeout = call.deadline - call.began;
-  const Instant latest = call.deadline - (call.in_doubt ? timeout / 10 : window.time_needed(timeout));
+  const bool may_be_late =
+      call.in_doubt || (call.effect == Effect::reads && window.is_of_last_burst(call.began, timeout));
+  const Instant latest = call.deadline - (may_be_late ? timeout / 10 : window.time_needed(timeout));
   const bool is_late = was_held && Loop::now() >= latest;
   if (!is_late && window.has_space() && (!call.is_budgeted || retries_.take(Loop::now()))) {
     window.enter();

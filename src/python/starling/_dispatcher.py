@@ -184,6 +184,7 @@ class Dispatcher:
 
     def _admit(self, msgid: int, call: Call, node: Node, now: float) -> bool:
         """Returns whether the call may go to the node now. Otherwise the call waits, or has ended."""
+        node.window.on_call(call.started)
         is_late = call.is_held and now >= call.latest_start(node)
         window, call.is_held = node.window, False
         if not is_late and window.has_space and (not call.is_budgeted or self._retries.take(now)):

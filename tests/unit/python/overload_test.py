@@ -81,6 +81,16 @@ class Overload(unittest.TestCase):
         cluster = FakeCluster(script)
         self.assertEqual(len(cluster.run(cluster.ops.mput({f"k{number}": "v" for number in range(900)}, None))), 900)
 
+    def test_burst_of_reads_outlasts_a_stall(self):
+        def script(*_):
+            cluster.now += 2.0 if len(cluster.requests) == 1 else 0.004
+            return {"items": []}
+
+        cluster = FakeCluster(script)
+        calls = [call for _ in range(500) for call in next(cluster.ops.call("kv.scan", ({},)))]
+        cluster.run(iter([calls]))
+        self.assertEqual([call.error for call in calls if call.error], [])
+
     def test_large_value_gets_time_by_its_size(self):
         cluster, value = FakeCluster(lambda *_: WRITTEN), bytes(1_000_000)
         cluster.features = [*cluster.features, "atomic.get"]
