@@ -254,6 +254,24 @@ TEST_CASE_FIXTURE(Switchover, "so is a delete, although the failover is repeated
   CHECK(discarded(0) == "b/deleted= ");
 }
 
+TEST_CASE_FIXTURE(Switchover, "so is a delete whose key the new home writes again, unless it had crossed") {
+  for (const char* name : {"crossed", "lost"}) write(0, key(name), "before");
+  link_all();
+  erase(0, key("crossed"));
+  Duration outage{};
+  SUBCASE("at once") { run_for(10s); }
+  SUBCASE("after a long outage") { run_for(outage = 10min); }
+  isolate(0);
+  erase(0, key("lost"));
+  succeeded(promote(1, {.all = true, .force = true}));
+  for (const char* name : {"crossed", "lost"}) write(1, key(name), "after");
+  run_for(outage);
+  mend_all();
+  run_for(20s);
+  wait_all();
+  CHECK(discarded(0) == "b/lost= ");
+}
+
 TEST_CASE("and so are all three, although the home has moved on to a third site") {
   for (const bool is_forced : {false, true}) {
     CAPTURE(is_forced);

@@ -87,10 +87,11 @@ void add_sites(const Roster& roster, Instant now, port::StatusReply& status) {
   status.links = judge_links(roster, now);
   for (const port::LinkStatus& link : status.links) warn_of_link(link, status.warnings);
   if (std::ranges::any_of(status.links, &port::LinkStatus::has_discarded))
-    status.warnings.push_back(
-        fmt::format("a failover or a rollback has discarded atomic writes, which are kept for {0} days. Save them with "
-                    "'kvcli export --bucket {1} FILE', and end this warning with 'kvcli bucket clear {1}'",
-                    format::discarded_ttl_days, format::discarded_bucket));
+    status.warnings.push_back(fmt::format(
+        "a failover or a rollback has discarded atomic writes, which are kept for {0} days. More may follow "
+        "until 'kvcli link wait' has succeeded. Then save them with 'kvcli export --bucket {1} FILE', and "
+        "end this warning with 'kvcli bucket clear {1}'",
+        format::discarded_ttl_days, format::discarded_bucket));
   // An interrupted `link add` can leave homes without a link.
   const ring::Sites& sites = roster.ring().policy().sites;
   if (sites.has_other_site() || sites.homes.is_shared()) add_homes(roster.ring(), status);

@@ -76,6 +76,23 @@ void keep(Runner& runner, const ring::Key& key, const std::optional<format::Save
   });
 }
 
+/// Keeps a delete that the home lacks, although the home has written the key again. Only its tombstone shows that.
+void keep_if_deleted_late(Runner& runner, const ring::Key& key, const ring::BucketFailovers& failovers,
+                          Suspicion suspicion, const Callback<bool>& then) {
+  const port::StatesRequest request{.keys = {key}, .replicas = {}, .bytes_max = 4096, .receipts = true};
+  runner.request<port::StatesReply>(request, [=, &runner](const Result<port::StatesReply>& read) {
+    if (!read) return then(std::unexpected(read.error()));
+    if (read->rows.empty() || read->rows.front().dots.empty()) return then(false);
+    const std::uint64_t deleted_ms = last_write_in(read->states.front().receipts).value_or(0);
+    // The sweep takes the receipts, and leaves a tombstone that stays until the other site has confirmed it.
+    const bool is_late = deleted_ms == 0
+                             ? suspicion.copied_ms < failovers.deposing.noticed_ms
+                             : failovers.last.may_discard(deleted_ms) || failovers.deposing.may_discard(deleted_ms);
+    if (!is_late && suspicion.loss != HomeLoss::certain) return then(false);
+    keep(runner, key, std::nullopt, then);
+  });
+}
+
 void find_after(Runner& runner, Bytes cursor, const Callback<bool>& then) {
   port::QueryRequest query{.range = {ring::collection_prefix(format::discarded_bucket, format::discarded_collection)},
                            .cursor = std::move(cursor),
@@ -105,8 +122,11 @@ void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest
     const bool is_stored = item != page->items.end() && item->live > 0 && !item->states.empty();
     const auto own = is_stored ? format::decode_saved_register(item->states.front()) : std::nullopt;
     const bool has_expired = runner.view().time.has_passed(own ? own->expires : copy->operation.expires);
-    if (has_expired || !is_discarded(own, copy->operation, suspicion, failovers)) return then(false);
-    keep(runner, copy->key, own, then);
+    if (has_expired) return then(false);
+    if (is_discarded(own, copy->operation, suspicion, failovers)) return keep(runner, copy->key, own, then);
+    const bool has_tombstone = item != page->items.end() && item->live == 0;
+    if (!has_tombstone || copy->operation.removes()) return then(false);
+    keep_if_deleted_late(runner, copy->key, failovers, suspicion, then);
   });
 }
 
