@@ -26,8 +26,15 @@ struct StoredPage {
   std::vector<std::uint64_t> sums{};  ///< for each item, a hash of the ids of its values; none before release 0.5.0
   bool compressed{};                  ///< states may hold compressed values, which nodes before release 0.5.0 refuse
   bool baselines{};                   ///< the cluster has finished its upgrade to release 0.7.0
+  std::string clock{};                ///< the writes that the replicas had seen; empty before release 0.7.0
 
   using Bindings = BoundMembers<&StoredPage::items, &StoredPage::cursor, &StoredPage::sums, &StoredPage::compressed>;
+};
+struct StoredSummaries {
+  std::vector<std::string> summaries;
+  std::string clock{};  ///< as in StoredPage
+
+  using Bindings = BoundMembers<&StoredSummaries::summaries, &StoredSummaries::clock>;
 };
 struct StoredState {
   std::vector<std::string> states;
@@ -70,6 +77,8 @@ class Backup {
 
   /// Returns an opaque summary of the partition from each replica read, by which an incremental backup finds changes.
   void summarize(std::uint32_t partition, const ReadOptions& options, Callback<std::vector<std::string>> then);
+  /// Like summarize(), with the clock.
+  void read_summaries(std::uint32_t partition, const ReadOptions& options, Callback<StoredSummaries> then);
   /// Like read(), for the keys in some encoded token ranges. Atomic keys have their states.
   void read_ranges(std::uint32_t partition, std::string_view ranges, std::string_view cursor,
                    const ReadOptions& options, Callback<StoredPage> then);
@@ -91,6 +100,18 @@ class Backup {
   void remove_atomic_if(const AtomicItem& item, const AtomicOptions& options, Callback<AtomicWritten> then);
   /// Returns the state of the item's key. Nodes of release 0.6.0 or later add its receipts.
   void inspect_atomic(const AtomicItem& item, std::chrono::milliseconds timeout, Callback<AtomicItem> then);
+
+  /// What a restore from another cluster has brought into a partition, in the encodings of `kvcli restore`.
+  struct History {
+    std::string clock;
+    std::string required;
+    bool is_final{};  ///< the cluster then refuses joins and links from that history
+
+    using Bindings = BoundMembers<&History::clock, &History::required, &History::is_final>;
+  };
+  /// Makes the partition count every write within the clock as restored or replaced, so that it can free deleted keys.
+  /// It needs release 0.7.0, and all replicas.
+  void close(std::uint32_t partition, const History& history, std::chrono::milliseconds timeout, Callback<void> then);
 
   struct Rewind {
     std::uint32_t value{1};  ///< from 1 to StoredKey::values

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "backup/core/partition_clock.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
 #include "client/cluster_view.hpp"
@@ -54,11 +55,14 @@ void BackupReader::read_atomic() { read_file(chain_.size() - 1, atomic_file); }
 
 bool BackupReader::visit_record(const Record& record, Location location) {
   const std::size_t depth = location.depth;
-  if (location.partition == atomic_file) return visit_atomic(record, depth);
+  const std::uint32_t partition = location.partition;
+  if (partition == atomic_file) return visit_atomic(record, depth);
   if (chain_[depth].metadata.format > 1) catalog_.add(record, std::move(location));
   if (is_client_key(record) || ring::classify(record.key) == ring::KeyKind::chunk)
     has_compressed_ = has_compressed_ || has_compressed_value(record, false);
   if (is_client_key(record)) return visit_plain(record, depth);
+  if (auto clock = depth == 0 && visitor_.clock ? clock_in(record) : std::nullopt)
+    visitor_.clock(partition, *std::move(clock));
   const bool atomic = chain_[depth].metadata.base && ring::is_register(ring::classify(record.key));
   return !atomic || visit_atomic(record, depth);
 }

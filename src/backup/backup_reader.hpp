@@ -21,6 +21,8 @@ class BackupReader {
     /// These take the older records of the keys that a later backup of the chain has found deleted.
     std::function<bool(SavedKey)> deleted_plain;
     std::function<bool(api::AtomicItem)> deleted_atomic;
+    /// Takes the clock of a partition in the newest backup.
+    std::function<void(std::uint32_t, causal::VersionVector)> clock;
   };
 
   BackupReader(Chain chain, Observer& observer, Selection selection = {}, Visitor visitor = {});

@@ -14,8 +14,8 @@ class ClientCluster final : public Cluster {
       : environment_(environment), backup_(environment.client, partitions) {}
   ClientCluster(const Environment& environment, api::Backup backup) : environment_(environment), backup_(backup) {}
 
-  void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override {
-    backup_.summarize(partition, scan_options(), std::move(then));
+  void summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) override {
+    backup_.read_summaries(partition, scan_options(), std::move(then));
   }
   void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
             api::Callback<api::StoredPage> then) override {
@@ -39,6 +39,9 @@ class ClientCluster final : public Cluster {
   }
   void remove(BytesView key, BytesView context, api::Callback<api::Written> then) override {
     backup_.remove(key, environment_.write_options({}, Bytes(context)), std::move(then));
+  }
+  void close(std::uint32_t partition, const api::Backup::History& history, api::Callback<void> then) override {
+    backup_.close(partition, history, environment_.timeout, std::move(then));
   }
   WallTime now() const override { return {environment_.now_ms()}; }
 

@@ -111,8 +111,8 @@ class Prefetcher {
     fetch_([promise = std::move(promise)](api::Result<Page> page) mutable { promise.set_value(std::move(page)); });
   }
 
-  Outcome<Page> wait() {
-    for (const auto deadline = std::chrono::steady_clock::now() + outage_timeout;; start()) {
+  Outcome<Page> wait(std::chrono::milliseconds timeout = outage_timeout) {
+    for (const auto deadline = std::chrono::steady_clock::now() + timeout;; start()) {
       api::Result<Page> page = page_.get();
       if (observer_.cancelled()) return local_error("interrupted");
       if (page) return *std::move(page);

@@ -9,6 +9,7 @@
 #include "backup/backup.hpp"
 #include "backup/backup_reader.hpp"
 #include "backup/client_cluster.hpp"
+#include "backup/close_history.hpp"
 #include "backup/collections.hpp"
 #include "backup/core/key_restore.hpp"
 #include "backup/extra_keys.hpp"
@@ -18,6 +19,7 @@
 #include "backup/version_lead.hpp"
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
+#include "causal/visibility.hpp"
 
 namespace starling::backup {
 namespace {
@@ -130,20 +132,22 @@ Outcome<> check_item_kinds(const Environment& environment, const Chain& chain, c
 class KeyWriter {
  public:
   KeyWriter(const Environment& environment, const Chain& chain, RestoreRule rule, Origin origin,
-            DefaultsByBucket defaults, bool items, RestoreCounts& counts)
+            DefaultsByBucket defaults, bool items, RestoreCounts& counts, RestoredHistory* history)
       : environment_(environment),
         chain_(chain),
         rule_(rule),
         origin_(origin),
         defaults_(std::move(defaults)),
         items_(items),
-        counts_(counts) {
+        counts_(counts),
+        history_(history) {
     uncompressed_.merge(uncompressed_buckets(chain_.front().metadata.buckets));
   }
 
   BackupReader::Visitor visitor() {
     BackupReader::Visitor all{std::bind_front(&KeyWriter::add_plain, this),
                               std::bind_front(&KeyWriter::add_atomic, this)};
+    if (history_ != nullptr) all.clock = std::bind_front(&RestoredHistory::add_clock, history_);
     // One of the other modes changes no key that exists, and one deletes all that the backup lacks.
     if (rule_.mode != RestoreMode::join && rule_.mode != RestoreMode::replace) return all;
     all.deleted_plain = std::bind_front(&KeyWriter::delete_plain, this);
@@ -166,7 +170,8 @@ class KeyWriter {
           "only after its upgrade is finished");
     const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
     if (failed.empty() && !observer.cancelled()) return {};
-    if (!rule_.dry_run) observer.note("the restore is incomplete: it is safe to run the same command again");
+    if (!rule_.dry_run && (failed.empty() || failed.front().error.code != api::ErrorCode::invalid))
+      observer.note("the restore is incomplete: it is safe to run the same command again");
     if (observer.cancelled()) return local_error("interrupted");
     if (lacks_method(failed.front().error))
       return local_error("a node runs an earlier release than this kvcli: upgrade all nodes before the restore");
@@ -210,6 +215,16 @@ class KeyWriter {
     });
   }
 
+  /// Acts as counted(), and adds a plain key to the history.
+  std::function<void(api::Result<Fate>)> recorded(const Completion& done, const SavedKey& saved) {
+    auto count = counted(done, ring::classify(saved.key));
+    if (history_ == nullptr) return count;
+    return [this, count, key = saved.key, dots = causal::live_dots(saved.state)](const api::Result<Fate>& fate) {
+      if (const std::lock_guard lock(counting_); fate) history_->add_key(key, dots, *fate);
+      count(fate);
+    };
+  }
+
   /// Returns false for what is left of the time when a bucket's items were of the other kind, such as tombstones.
   bool can_hold(BytesView key) const {
     const auto item = ring::split_item(key);
@@ -224,9 +239,9 @@ class KeyWriter {
     const BytesView bucket = client_names(saved.key).bucket;
     saved.latest_now = last_write_wins(defaults_, bucket);
     Cluster& cluster = uncompressed_.contains(bucket) ? uncompressed_cluster_ : cluster_;
-    const ring::KeyKind kind = ring::classify(saved.key);
     writer_.run(saved.key, weight_of(saved), [&](const Completion& done) {
-      restore_key(cluster, source_, std::move(saved), rule_, counted(done, kind), origin_);
+      auto then = recorded(done, saved);
+      restore_key(cluster, source_, std::move(saved), rule_, std::move(then), origin_);
     });
     return true;
   }
@@ -286,6 +301,7 @@ class KeyWriter {
   DefaultsByBucket defaults_;  ///< of the cluster
   bool items_;                 ///< false: the cluster has no collections, and the backup only deleted items
   RestoreCounts& counts_;
+  RestoredHistory* history_;                      ///< null if there is nothing to close
   std::unordered_set<std::uint64_t> tombstones_;  ///< hashes of the keys whose deletes are joined as they were saved
   std::mutex counting_;                           ///< a key that needs no request ends on the job's thread
   std::atomic<bool> receipts_refused_ = false;
@@ -323,7 +339,13 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   }
   const RestoreRule rule =
       rule_of(options, chain.front().metadata, environment.now_ms());  // asks a node, which callbacks cannot
-  KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), *items, counts);
+  const auto ring = environment.client.ring();
+  if (!ring) return cluster_error(ring.error());
+  const auto partitions = static_cast<std::uint32_t>(ring->assignment.size());
+  RestoredHistory history(chain.front().metadata.partitions, partitions, options.has_everything());
+  const bool closes = origin->foreign_id != 0 && !options.dry_run;
+  KeyWriter writer(environment, chain, rule, *origin, *std::move(defaults), *items, counts,
+                   closes ? &history : nullptr);
   // Deletes come first, because a wrong import may have filled the disks.
   if (exact) {
     if (auto listed = visit_extra_keys(environment, chain, options, writer.visitor()); !listed) return listed;
@@ -332,6 +354,7 @@ Outcome<> restore_backup(const Environment& environment, const Chain& chain, con
   BackupReader reader(chain, environment.observer, options, writer.visitor());
   reader.read_all([&] { return writer.continues(); });
   if (auto written = writer.finish(); !written) return written;
+  if (closes && !reader.damaged()) close_restored(environment, partitions, history);
   if (!reader.damaged()) return writer.check_complete();
   return local_error(fmt::format(
       "{} {}restored, but not all: the backup is {}", count_keys_and_items(counts.restored(), counts.items.restored()),

@@ -25,6 +25,7 @@ enum class Bug : std::uint8_t {
   baseline_name_ignored,
 
   // storage
+  stripped_before_adopted,
   tombstone_dropped,
   uncovered_row_current,
   seen_not_saved,
@@ -252,6 +253,12 @@ enum class Bug : std::uint8_t {
   copy_keeps_extras,
   promoted_without_catch_up,
   version_ignores_term,
+
+  // backup and restore
+  highest_clock_saved,
+  selection_closed,
+  closed_over_older_values,
+  joined_after_closing,
 
   // change feed
   feed_skips_unread,

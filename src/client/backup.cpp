@@ -37,6 +37,13 @@ void Backup::read(std::uint32_t partition, std::string_view cursor, const ReadOp
 }
 
 void Backup::summarize(std::uint32_t partition, const ReadOptions& options, Callback<std::vector<std::string>> then) {
+  read_summaries(partition, options, [then = std::move(then)](Result<StoredSummaries> read) mutable {
+    if (!read) return then(std::move(read).error());
+    then(std::move(read->summaries));
+  });
+}
+
+void Backup::read_summaries(std::uint32_t partition, const ReadOptions& options, Callback<StoredSummaries> then) {
   auto call =
       client_.impl_->new_call(protocol::method("backup.summary"), {std::uint64_t{partition}}, options, options.timeout);
   call->token = token_within(partition, partitions_);
@@ -72,6 +79,17 @@ Result<void> Backup::raise_versions(std::uint64_t time_ms, milliseconds timeout)
   auto call = client_.impl_->new_call(protocol::method("backup.raise_versions"), {time_ms}, {}, timeout);
   if (const auto raised = client_.impl_->run<AnyResult>(std::move(call)); !raised) return raised.error();
   return {};
+}
+
+void Backup::close(std::uint32_t partition, const History& history, milliseconds timeout, Callback<void> then) {
+  auto call = client_.impl_->new_call(protocol::method("backup.close"),
+                                      {std::uint64_t{partition}, history.clock, history.required}, {}, timeout);
+  call->request.add(protocol::history_final, history.is_final);
+  Callback<AnyResult> on_closed = [then = std::move(then)](Result<AnyResult> closed) mutable {
+    if (!closed) return then(std::move(closed).error());
+    then({});
+  };
+  client_.impl_->submit(std::move(call), std::move(on_closed));
 }
 
 void Backup::read_range(std::string_view handle, Range range, milliseconds timeout, Callback<std::string> then) {

@@ -135,7 +135,7 @@ bool absorb_confirmation(storage::ScanAnswer& first, const storage::ScanAnswer& 
   if (!page.rows.empty() || !to_the_end(page) || !std::ranges::equal(page.confirmed, all)) return false;
   if (!first.absent.context.covers(page.absent.context))
     for (storage::ScannedRow& row : first.rows) row.object.context.join(page.absent.context);
-  if (first.packed) first.absent.context.join(page.absent.context);
+  first.absent.context.join(page.absent.context);
   first.seen.join(page.seen);
   return true;
 }

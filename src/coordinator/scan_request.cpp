@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "atomic/register.hpp"
+#include "causal/codec.hpp"
 #include "coordinator/get_request.hpp"
 #include "coordinator/in_flight.hpp"
 #include "coordinator/scan_page.hpp"
@@ -17,7 +18,9 @@ ScanRequest::ScanRequest(port::ClientToken client, port::ScanRequest request, Sc
     : PageReader(request.r),
       client_(client),
       all_buckets_(request.bucket == port::every_bucket),
-      kind_(request.atomic ? ring::KeyKind::atomic : request.items ? ring::KeyKind::item : ring::KeyKind::client),
+      kind_(request.atomic  ? ring::KeyKind::atomic
+            : request.items ? ring::KeyKind::item
+                            : ring::KeyKind::client),
       names_only_(request.names_only),
       receipts_(request.receipts),
       budget_(request.limit, step),
@@ -68,8 +71,7 @@ Progress ScanRequest::begin(Step& step) {
     if (!next->pages.empty()) return take_pages(std::move(next->pages), next->replicas, step);
   }
   // A key prefix that matched nothing in the last rows makes each replica search, which is quicker in parallel.
-  const bool searches =
-      !all_buckets_ && prefix_ != ring::key_space_of(prefix_) && at_ != start_ && had_no_rows_;
+  const bool searches = !all_buckets_ && prefix_ != ring::key_space_of(prefix_) && at_ != start_ && had_no_rows_;
   round_began_ = step.view.now;
   return begin_round(scan_of(at_, step.view.ring),
                      names_only_ || summary_ || searches ? Method::parallel : Method::confirm, step);
@@ -96,7 +98,12 @@ void ScanRequest::read_ahead(Step& step) {
 
 Progress ScanRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
   if (summary_) {
-    for (storage::ScanAnswer& page : pages) copied_.summaries.push_back(std::move(page.summary));
+    causal::VersionVector clock;
+    for (storage::ScanAnswer& page : pages) {
+      copied_.summaries.push_back(std::move(page.summary));
+      clock.join(page.absent.context);
+    }
+    copied_.clock = causal::encode(clock);
     at_end_ = true;
     return finish(step);
   }
@@ -125,6 +132,7 @@ Progress ScanRequest::on_part_done(Step& step) {
 
 Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
   had_no_rows_ = joined.rows.empty();
+  if (copies_) copied_.clock = causal::encode(joined.absent.context);
   for (storage::ScannedRow& row : joined.rows) {
     if (budget_.full()) return finish(step);
     ring::Key key = row.key;
@@ -142,7 +150,8 @@ Progress ScanRequest::advance(storage::ScanAnswer joined, Step& step) {
     if (!at_end_) ++at_.partition.value;
     ++partitions_read_;
   }
-  return at_end_ || budget_.full() || budget_.is_late(step) ? finish(step) : Progress::next_stage;
+  // A page of a backup has one clock, so it is one round.
+  return at_end_ || copies_ || budget_.full() || budget_.is_late(step) ? finish(step) : Progress::next_stage;
 }
 
 bool ScanRequest::lists(ring::KeyKind kind) const {
@@ -167,8 +176,8 @@ Result<> ScanRequest::show(storage::ScannedRow row, Step& step) {
 
 Result<> ScanRequest::copy(storage::ScannedRow row) {
   // A disputed proposal may be chosen later, without a new dot.
-  const auto sum = disputes_->contains(row.key) ?
-      format::unknown_sum : storage::share_of(row.key.token, row.object).sum;
+  const auto sum =
+      disputes_->contains(row.key) ? format::unknown_sum : storage::share_of(row.key.token, row.object).sum;
   if (row.key.kind == ring::KeyKind::chunk && !ranges_.empty()) {
     add_copy({std::move(row.key.bytes), {}, 0}, sum);  // a backup reads it through its manifest
     return {};

@@ -49,6 +49,7 @@ struct InquiryDispatch {
   void operator()(port::LinkResumeRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
   void operator()(port::LinkWaitRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
   void operator()(port::LinkVerifyRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
+  void operator()(port::CloseHistoryRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
   void operator()(port::PromoteRequest&& request) { run_in(&Cluster::sites, std::move(request)); }
 
  private:

@@ -8,6 +8,7 @@
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
 #include "base/time.hpp"
+#include "causal/seen.hpp"
 #include "format/backup_formats.hpp"
 #include "format/key.hpp"
 
@@ -61,6 +62,15 @@ struct RewindRequest {
   bool compress = true;  ///< as in PutRequest
 };
 
+/// Makes the replicas of a partition adopt the dots of a restored history (backup/core/history_closing.hpp). Answered
+/// by an empty BackupReply.
+struct CloseHistoryRequest {
+  PartitionId partition;
+  causal::VersionVector clock;
+  causal::Seen required{};  ///< it fails with `invalid` if no replica has one of these dots within the clock
+  bool is_final{};          ///< marks the actors as closed (causal/closed_mark.hpp)
+};
+
 struct BackupReply {
   struct Item {
     Bytes key;                  ///< ring::Key::bytes
@@ -74,6 +84,7 @@ struct BackupReply {
   std::vector<Bytes> summaries{};     ///< storage::ScanAnswer::summary of each replica read
   bool compressed{};                  ///< the scan accepts compressed values, and the cluster writes them
   bool baselines{};                   ///< the cluster has that feature
+  Bytes clock{};                      ///< a version vector of the dots that the replicas read had seen
 };
 
 }  // namespace starling::port

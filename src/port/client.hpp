@@ -142,9 +142,9 @@ struct ClientRequest
     : std::variant<GetRequest, PutRequest, ScanRequest, MembersRequest, RingRequest, StatusRequest, InfoRequest,
                    StatsRequest, InitRequest, RepairStatusRequest, RepairNowRequest, ChangeRequest, BackupScanRequest,
                    BackupGetRequest, RestoreRequest, RewindRequest, PolicyRequest, UsersRequest, TouchRequest,
-                   AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest,
-                   ItemWatchRequest, SiteRequest, FeedRequest, StatesRequest, LinkAddRequest, LinkWaitRequest,
-                   LinkVerifyRequest, PromoteRequest, LinkResumeRequest> {
+                   AtomicRequest, BucketsRequest, CanStopRequest, BackupFinishedRequest, QueryRequest, ItemWatchRequest,
+                   SiteRequest, FeedRequest, StatesRequest, LinkAddRequest, LinkWaitRequest, LinkVerifyRequest,
+                   PromoteRequest, LinkResumeRequest, CloseHistoryRequest> {
   using variant::variant;
   ClientRequest();
   ClientRequest(const ClientRequest&);
@@ -170,8 +170,8 @@ struct GetReply {
   Bytes context;                  ///< never empty
   std::vector<Origin> origins{};  ///< of these values, if a trace was asked for
   std::vector<TraceStep> trace{};
-  std::vector<std::uint64_t> ttls_ms{};  ///< the time left of each value, 0 for never; empty if none expires
-  bool unanimous{};  ///< each replica that was read holds exactly these values
+  std::vector<std::uint64_t> ttls_ms{};    ///< the time left of each value, 0 for never; empty if none expires
+  bool unanimous{};                        ///< each replica that was read holds exactly these values
   std::optional<std::uint64_t> version{};  ///< of an atomic item; 0 if it is absent
   ClusterTime time{};                      ///< at the end of the read
 };
@@ -198,9 +198,9 @@ struct ScanReply {
     bool deleted{};      ///< it has no visible value
   };
   std::vector<Item> items;
-  Bytes cursor;           ///< empty: that was the last page
-  std::uint64_t count{};  ///< of a QueryRequest that counts
-  bool more{};            ///< a watch has not caught up
+  Bytes cursor;                      ///< empty: that was the last page
+  std::uint64_t count{};             ///< of a QueryRequest that counts
+  bool more{};                       ///< a watch has not caught up
   Boxed<format::ItemPage> packed{};  ///< in place of `items`, only if QueryRequest::packs
 };
 struct MemberInfo {
@@ -254,7 +254,7 @@ struct StatusReply {
   bool upgrade_pending{};               ///< `cluster upgrade finish` would enable more
   /// How many more machines (nodes, if all share one) can fail before a key loses its majority. Absent without a ring.
   std::optional<std::uint32_t> failures_tolerated{};
-  std::string unready{};  ///< why the readiness probe fails, although the node accepts requests
+  std::string unready{};                         ///< why the readiness probe fails, although the node accepts requests
   std::optional<std::uint64_t> backup_age_ms{};  ///< the time since the last complete backup began
   std::optional<std::uint64_t> users_age_ms{};   ///< of this node's list of users, if it has any
   std::vector<Garbage> garbage{};

@@ -35,6 +35,12 @@ inline constexpr Option backup_age_ms{.name = "age_ms", .type = Type::number, .s
     .help = "The time since the backup began"};
 inline constexpr Option version_time_ms{.name = "time_ms", .type = Type::number, .since = "0.6.0",
     .help = "A time in milliseconds since 1970", .max = integer_max >> 10};
+inline constexpr Option history_clock{.name = "clock", .type = Type::opaque, .since = "0.7.0",
+    .help = "The writes that count as restored or replaced, in the form of a page's clock", .max = value_bytes_max};
+inline constexpr Option history_required{.name = "required", .type = Type::opaque, .since = "0.7.0",
+    .help = "The ids of the restored values, which the replicas must have", .max = value_bytes_max};
+inline constexpr Option history_final{.name = "final", .type = Type::flag, .since = "0.7.0",
+    .help = "Refuse later joins and links from that history"};
 
 inline constexpr Method backup_methods[]{
   {.name = "backup.read", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::reads,
@@ -53,6 +59,10 @@ inline constexpr Method backup_methods[]{
   {.name = "backup.raise_versions", .since = "0.6.0", .permission = Permission::admin, .effect = Effect::idempotent,
    .target = Target::cluster, .help = "Give all later atomic writes higher versions than a new key gets at this time",
    .parameters = {&version_time_ms}, .options = {&timeout_ms}, .result = "PolicyChange", .strict = true},
+  {.name = "backup.close", .since = "0.7.0", .permission = Permission::backup, .effect = Effect::idempotent,
+   .target = Target::member, .help = "Let a partition free the keys that were restored from another cluster",
+   .parameters = {&partition, &history_clock, &history_required}, .options = {&history_final, &timeout_ms},
+   .result = "nil", .strict = true},
   {.name = "backup.write", .since = "0.2.0", .permission = Permission::backup, .effect = Effect::by_request_id,
    .target = Target::replica, .help = "Restore a stored state", .parameters = {&stored_key, &state},
    .options = {&rewind, &beside, &uncompressed, &w, &timeout_ms, &request_id}, .result = "Written"},

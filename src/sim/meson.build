@@ -9,7 +9,7 @@ core_headers = [node.partial_dependency(includes: true), roaring, sodium, xxhash
 sim_include = [src_include, public_include]
 core_objects = []
 foreach room : hash_libs + [
-    base_lib, format_lib, lease_lib, ring_lib, wire_lib, port_lib, node_sound, sites_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_lib,
+    base_lib, format_lib, lease_lib, ring_lib, wire_lib, port_lib, node_sound, sites_sound, gateway_core_sound, gateway_lib, gateway_redis_lib, backup_core_sound,
     redis_format_lib, redis_lua_lib, redis_lib,
     causal_sound, storage_sound, transport_sound, request_protocols_sound, cluster_protocols_sound]
   core_objects += room.extract_all_objects(recursive: false)
@@ -22,8 +22,9 @@ else
 endif
 planted_core_lib = static_library('planted_core',
   causal_planted, storage_planted, transport_planted, protocols_planted, node_planted, gateway_planted,
+  backup_core_planted,
   objects: core_objects,
-  include_directories: src_include, cpp_args: [planted_args, callback_args], dependencies: [fmt] + core_headers)
+  include_directories: sim_include, cpp_args: [planted_args, callback_args], dependencies: [fmt] + core_headers)
 
 sim_lib = static_library('sim',
   'apart.cpp', 'dump.cpp', 'mutants.cpp', 'pressure.cpp', 'recovery.cpp', 'scaling.cpp', 'setting.cpp', 'settling.cpp',

@@ -1,4 +1,4 @@
-sites_sources = files('commands/add.cpp', 'commands/collisions.cpp', 'commands/deferred_resumes.cpp',
+sites_sources = files('commands/add.cpp', 'commands/close_history.cpp', 'commands/collisions.cpp', 'commands/deferred_resumes.cpp',
   'commands/loss.cpp', 'commands/losses.cpp', 'commands/resume.cpp', 'commands/site_map.cpp',
   'commands/verify.cpp', 'commands/wait.cpp', 'compare/comparison.cpp', 'compare/digest_walk.cpp',
   'compare/digests.cpp', 'homes/copier.cpp', 'homes/discards.cpp', 'homes/drain.cpp', 'homes/exchange.cpp',

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sites/commands/add.hpp"
+#include "sites/commands/close_history.hpp"
 #include "sites/commands/resume.hpp"
 #include "sites/commands/verify.hpp"
 #include "sites/commands/wait.hpp"
@@ -77,6 +78,11 @@ void Sites::on_client(port::ClientToken client, const port::LinkVerifyRequest& r
 void Sites::on_client(port::ClientToken client, const port::PromoteRequest& request) {
   state_->run<port::PromoteReply>(client,
                                   [&](const auto& then) { homes::promote(state_->local.runner(), request, then); });
+}
+
+void Sites::on_client(port::ClientToken client, const port::CloseHistoryRequest& request) {
+  state_->run<port::BackupReply>(client,
+                                 [&](const auto& then) { close_history(state_->local.runner(), request, then); });
 }
 
 void Sites::on_stop() {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "port/backup.hpp"
 #include "port/link_commands.hpp"
 #include "port/promotion.hpp"
 #include "sites/homes/drain.hpp"
@@ -26,6 +27,7 @@ class Sites {
   void on_client(port::ClientToken client, const port::LinkWaitRequest& request);
   void on_client(port::ClientToken client, const port::LinkVerifyRequest& request);
   void on_client(port::ClientToken client, const port::PromoteRequest& request);
+  void on_client(port::ClientToken client, const port::CloseHistoryRequest& request);
   /// Stops the links, and ends the commands that are under way.
   void on_stop();
 

@@ -355,7 +355,12 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
 }
 
 Result<> Shard::strip_and_keep(const Place& place, causal::Object& filled) {
-  filled.context.drop_covered_by(slot(place.partition).state.seen().base());
+  const causal::Seen& seen = slot(place.partition).state.seen();
+  if (planted(Bug::stripped_before_adopted)) {
+    filled.context.drop_covered_by(seen.maxima());
+    for (const causal::Sibling& sibling : filled.siblings) filled.context.advance(sibling.dot);
+  }
+  filled.context.drop_covered_by(seen.base());
   return keep(place, filled);
 }
 

@@ -22,7 +22,7 @@ subjects = ['agreement_scenario', 'atomic_storm', 'collection_scenario', 'watch_
   'mutants', 'pipeline_scenario', 'placement_scenario', 'retry_scenario', 'safety_scenario', 'users_scenario',
   'idempotency_scenario', 'events_scenario', 'homes_scenario', 'reconcile_scenario', 'zones_scenario', 'falsified_sites',
   'feed_scenario', 'link_status', 'link_pull', 'blackout_scenario', 'explorer', 'link_safety', 'switchover',
-  'sites_explorer', 'ageing_scenario']
+  'sites_explorer', 'ageing_scenario', 'restore_scenario']
 sources = files('../support/plant_from_environment.cpp', 'histories/agreement_histories.cpp',
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',

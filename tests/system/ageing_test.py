@@ -17,10 +17,11 @@ class Ageing(harness.SystemTest):
         self.kvcli(self.old, "backup", "keygen", "key")
         self.write(KEYS, "first")
 
-    def kvcli(self, node, *words):
+    def kvcli(self, node, *words, code=0):
         address = "{}:{}".format(*node.client)
-        done = subprocess.run([KVCLI, "-n", address, *words], cwd=self.root, capture_output=True, text=True)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        done = subprocess.run([KVCLI, "-n", address, *words], cwd=self.root, input="", capture_output=True, text=True)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stderr
 
     def write(self, keys, value):
         for first in range(0, len(keys), 500):
@@ -66,6 +67,36 @@ class Ageing(harness.SystemTest):
             self.kvcli(new, "backup", "verify", name, *flags)
             self.kvcli(new, "restore", name, *flags)
             self.assertEqual([new.call("kv.get", key)[b"values"] for key in KEYS[9:11]], [[value], [b"first"]])
+
+    def await_freed(self, node):
+        self.kvcli(node, "bucket", "clear", "", "--yes")
+
+        def is_freed():
+            self.kvcli(node, "repair", "now")
+            return not node.call("backup.read", 0, {"format": 4})[b"items"]
+
+        harness.wait_until(is_freed, "the deleted keys are freed")
+
+    def test_restored_keys_are_freed(self):
+        self.write(KEYS, "second")
+        self.back_up("full", "--encrypt-to", "key.pub")
+        new = self.lone_node("new", cluster__partitions=2)
+        self.assertNotIn("--close", self.kvcli(new, "restore", "full", "--decrypt-with", "key"))
+        self.await_freed(new)
+
+    def test_so_are_those_of_a_selection_once_the_operator_has_closed_it(self):
+        self.write(KEYS, "second")
+        self.back_up("full")
+        new = self.lone_node("new", cluster__partitions=2)
+        self.assertIn("kvcli restore --close", self.kvcli(new, "restore", "full", "--prefix", "key-1"))
+        self.assertIn("--yes", self.kvcli(new, "restore", "--close", code=2))
+        self.kvcli(new, "restore", "full", "--close", "--yes", code=2)
+        self.kvcli(new, "restore", "--close", "--yes")
+        self.assertEqual(new.call("kv.get", "key-1")[b"values"], [b"second"])
+        self.await_freed(new)
+        self.assertIn("pass --missing", self.kvcli(new, "restore", "full", code=1))
+        self.kvcli(new, "restore", "full", "--missing")
+        self.assertEqual(new.call("kv.get", "key-2")[b"values"], [b"second"])
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ class Cluster {
  public:
   virtual ~Cluster() = default;
 
-  virtual void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) = 0;
+  virtual void summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) = 0;
   /// Is Backup::read_ranges(), or without ranges Backup::read().
   virtual void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
                     api::Callback<api::StoredPage> then) = 0;
@@ -28,6 +28,7 @@ class Cluster {
   virtual void put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline, std::uint64_t request_id,
                    api::Callback<api::Written> then) = 0;
   virtual void remove(BytesView key, BytesView context, api::Callback<api::Written> then) = 0;
+  virtual void close(std::uint32_t partition, const api::Backup::History& history, api::Callback<void> then) = 0;
   virtual WallTime now() const = 0;
 };
 

@@ -7,6 +7,8 @@
 
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
+#include "base/planted.hpp"
+#include "causal/closed_mark.hpp"
 #include "causal/parts.hpp"
 #include "causal/retry.hpp"
 #include "causal/visibility.hpp"
@@ -32,6 +34,13 @@ bool is_copy(const causal::Object& state, const causal::Sibling& sibling, const 
       return true;
   }
   return false;
+}
+
+api::Error closed_history() {
+  return {api::ErrorCode::invalid,
+          {},
+          "'kvcli restore --close' has closed the history of this backup, so the cluster cannot tell its new keys from "
+          "deleted ones: pass --missing, --replace or --exact"};
 }
 
 class KeyRestore {
@@ -142,6 +151,15 @@ class KeyRestore {
     current.siblings = std::move(kept);
   }
 
+  /// Returns whether a join would drop a saved value that the cluster may never have had.
+  bool meets_closed_history(const causal::Object& current) const {
+    if (origin_.foreign_id == 0 || values_.empty() || planted(Bug::joined_after_closing)) return false;
+    return std::ranges::any_of(causal::live_dots(joined_), [&](causal::Dot dot) {
+      return current.context.covers(dot) && current.find(dot) == nullptr &&
+             causal::is_closed_for(dot.actor, current.context, joined_.context);
+    });
+  }
+
   void read(const Completion& done) {
     cluster_.get(saved_.key, on_success(done, [this, done](api::StoredState stored) {
                    auto current = decode_state(stored.states);
@@ -151,6 +169,7 @@ class KeyRestore {
                    if (reads_ == 0) {
                      before_ = shown(*current);
                      joined_ = joinable(std::move(saved_.state), *current, origin_);
+                     if (!replaces_ && meets_closed_history(*current)) return done(closed_history());
                      if (!replaces_) supersede_copies(*current);
                    }
                    if (replaces_) compare(*current);

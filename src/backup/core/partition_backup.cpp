@@ -19,9 +19,10 @@ constexpr std::size_t index_part_entries = 8192;
 
 void PartitionBackup::next(api::Callback<Block> then) {
   if (base_) {
-    cluster_.summarize(partition_, [this, then = std::move(then)](api::Result<std::vector<Bytes>> summaries) mutable {
-      if (!summaries) return then(std::move(summaries).error());
-      search_.emplace(*std::exchange(base_, std::nullopt), *summaries);
+    cluster_.summarize(partition_, [this, then = std::move(then)](api::Result<api::StoredSummaries> read) mutable {
+      if (!read) return then(std::move(read).error());
+      clock_.on_read(read->clock);
+      search_.emplace(*std::exchange(base_, std::nullopt), read->summaries);
       then(finish_partition({}));
     });
     return;
@@ -45,6 +46,7 @@ void PartitionBackup::next(api::Callback<Block> then) {
 PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
   page_ = {{}, std::move(page.cursor)};
   rows_.clear();
+  clock_.on_read(page.clock);
   const auto compresses = [&](const Record& record) {
     return page.compressed && !uncompressed_.contains(ring::Key{.bytes = record.key, .token = {}}.bucket());
   };
@@ -67,6 +69,7 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
         else if (progress.bytes < value.bytes)
           pending_.push_back(value);
       }
+      clock_.trim_context(record);
       page_.items.push_back(std::move(record));
     }
   }
@@ -113,6 +116,7 @@ PartitionBackup::Block PartitionBackup::finish_partition(Block block) {
   ensure(pending_.empty(), "a partition's index follows all of its chunks");
   done_ = !search_ || search_->batch().empty();
   if (!done_) return with_index_part(std::move(block));
+  if (auto clock = clock_.record()) block.push_back(*std::move(clock));
   index_.sort();
   block.push_back(index_record(search_ ? search_->take_index() : std::exchange(index_, {})));
   return block;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "backup/core/change_search.hpp"
+#include "backup/core/partition_clock.hpp"
 
 namespace starling::backup {
 
@@ -14,8 +15,8 @@ namespace starling::backup {
 using UncompressedBuckets = std::set<Bytes, std::less<>>;
 
 /// Produces the records of one partition: its client keys, each after the chunks of its large values, and
-/// then its index. An incremental backup has only the changed keys, atomic ones among them. Items count as client keys;
-/// with many of them, blocks end with parts of the index.
+/// then its clock and its index. An incremental backup has only the changed keys, atomic ones among them. Items count
+/// as client keys; with many of them, blocks end with parts of the index.
 ///
 /// Chunks are read through the manifest, whichever partitions hold them. If they are gone, the value was replaced, and
 /// the page is read again. A value that is still there then is damaged in the cluster: its key is saved without the
@@ -70,6 +71,7 @@ class PartitionBackup {
   std::vector<large::Manifest> pending_;  ///< of `page_`; the last is being read
   std::map<large::UploadId, Progress> progress_;
   UncompressedBuckets uncompressed_;
+  PartitionClock clock_;
   bool done_{};
   bool met_atomic_keys_{};
   bool splits_index_ = base_ && base_->window().tokens != all_tokens;  ///< the partition has or had items

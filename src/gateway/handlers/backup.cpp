@@ -1,5 +1,6 @@
 #include "gateway/handlers/handler.hpp"
 #include "gateway/results/packer.hpp"
+#include "port/close_request.hpp"
 
 namespace starling::gateway {
 namespace {
@@ -53,6 +54,13 @@ Action decode_backup_finished(Arguments& arguments, Options&) {
 }
 
 void pack_recorded(wire::Packer& packer, const Call&, const Outcome&) { packer.pack_nil(); }
+
+Action decode_backup_close(Arguments& arguments, Options&) {
+  const PartitionId partition{static_cast<std::uint16_t>(arguments.number(protocol::partition))};
+  return op::Direct{arguments.value_or_fail(port::close_request(partition, arguments.bytes(protocol::history_clock),
+                                                                arguments.bytes(protocol::history_required),
+                                                                arguments.flag(protocol::history_final)))};
+}
 
 Action decode_raise_versions(Arguments& arguments, Options& options) {
   const ring::Homes raised{.version_floor = wire::atomic_version_at(arguments.number(protocol::version_time_ms))};
@@ -120,6 +128,7 @@ std::span<const Handler> backup_handlers() {
       {protocol::method("backup.read_ranges"), decode_backup_ranges},
       {protocol::method("backup.summary"), decode_backup_summary, pack_summaries},
       {protocol::method("backup.finished"), decode_backup_finished, pack_recorded},
+      {protocol::method("backup.close"), decode_backup_close, pack_recorded},
       {protocol::method("backup.raise_versions"), decode_raise_versions},
   };
   return handlers;

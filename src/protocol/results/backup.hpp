@@ -19,6 +19,8 @@ struct StoredPage : Map {
     FIELD("baselines", Flag, unless_empty, "0.7.0", from.baselines, to.baselines,
           "The upgrade to 0.7.0 is finished, so a backup may have format 8");
     FIELD("sums", Array<Hash>, unless_empty, "0.5.0", from.sums, to.sums, "A hash of each item");
+    FIELD("clock", Opaque, unless_empty, "0.7.0", from.clock, to.clock,
+          "The writes that the replicas had seen when they were read");
   }
 };
 
@@ -35,7 +37,10 @@ struct StoredState : Map {
 /// The hashes of a partition.
 struct Summaries : Map {
   static void fields(auto& visit, const auto& from, auto& to) {
-    FIELD("summaries", Array<Opaque>, always, "0.5.0", from.summaries, to, "One for each replica that was read");
+    FIELD("summaries", Array<Opaque>, always, "0.5.0", from.summaries, to.summaries,
+          "One for each replica that was read");
+    FIELD("clock", Opaque, unless_empty, "0.7.0", from.clock, to.clock,
+          "The writes that the replicas had seen when they were read");
   }
 };
 

@@ -105,6 +105,7 @@ METHODS = {
                                  timeout_ms="duration"),
     "backup.finished": Method("idempotent", "member", age_ms="number", timeout_ms="duration"),
     "backup.raise_versions": Method("idempotent", "cluster", timeout_ms="duration"),
+    "backup.close": Method("idempotent", "member", final="flag", timeout_ms="duration"),
     "backup.write": Method("by_request_id", "replica", rewind="number", beside="flag", uncompressed="flag", w="level",
                            timeout_ms="duration", request_id="request_id"),
     "backup.get": Method("reads", "replica", r="level", timeout_ms="duration"),

@@ -2,6 +2,8 @@
 
 #include <memory>
 
+#include "backup/core/partition_clock.hpp"
+#include "causal/codec.hpp"
 #include "gateway/operation/methods.hpp"
 
 namespace starling::sim {
@@ -17,6 +19,7 @@ ring::Key stored_key(BytesView key) { return ring::Key::from_bytes(Bytes(key)).v
 api::Error client_error(const Error& error) {
   const auto code = error.code == ErrorCode::not_found        ? api::ErrorCode::not_found
                     : error.code == ErrorCode::storage_failed ? api::ErrorCode::storage_failed
+                    : error.code == ErrorCode::invalid        ? api::ErrorCode::invalid
                                                               : api::ErrorCode::unavailable;
   return {code, {}, error.message};
 }
@@ -24,13 +27,14 @@ api::Error client_error(const Error& error) {
 void convert(port::BackupReply& reply, api::StoredPage& page) {
   page.cursor = reply.cursor;
   page.compressed = reply.compressed;
+  page.clock = std::move(reply.clock);
   page.sums = std::move(reply.sums);
   for (auto& item : reply.items) page.items.push_back({item.key, std::move(item.states), item.live});
 }
 void convert(port::BackupReply& reply, api::StoredState& state) {
   state = {std::move(reply.items.at(0).states), reply.context};
 }
-void convert(port::BackupReply& reply, std::vector<Bytes>& summaries) { summaries = std::move(reply.summaries); }
+void convert(port::BackupReply& reply, api::StoredSummaries& read) { read = {std::move(reply.summaries), reply.clock}; }
 void convert(gateway::Data& data, Bytes& bytes) { bytes = std::move(data.bytes); }
 void convert(port::PutReply& reply, api::Written& written) { written.siblings = reply.siblings; }
 
@@ -47,7 +51,7 @@ void BackupClient::request(std::string_view method, gateway::Action action, api:
   });
 }
 
-void BackupClient::summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) {
+void BackupClient::summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) {
   const port::BackupScanRequest summary{.partition = {static_cast<std::uint16_t>(partition)}, .summary = true};
   request<port::BackupReply>("backup.summary", gateway::op::Direct{summary}, std::move(then));
 }
@@ -91,6 +95,18 @@ void BackupClient::remove(BytesView key, BytesView context, api::Callback<api::W
   request<port::PutReply>("backup.delete", gateway::op::Direct{std::move(write)}, std::move(then));
 }
 
+void BackupClient::close(std::uint32_t partition, const api::Backup::History& history, api::Callback<void> then) {
+  const port::CloseHistoryRequest close{{static_cast<std::uint16_t>(partition)},
+                                        causal::decode_version_vector(history.clock).value(),
+                                        causal::decode_seen(history.required).value(),
+                                        history.is_final};
+  request<port::BackupReply, api::StoredPage>(
+      "backup.close", gateway::op::Direct{close},
+      [then = std::move(then)](const api::Result<api::StoredPage>& closed) mutable {
+        then(closed ? api::Result<void>() : closed.error());
+      });
+}
+
 MemoryBackup::MemoryBackup(std::shared_ptr<const MemoryBackup> older) : base(std::move(older)) {
   if (base) chunks = base->chunks;
 }
@@ -108,6 +124,8 @@ void MemoryBackup::add(const std::vector<backup::Record>& block) {
     if (backup::is_index(record)) {
       index = backup::decode_index(record.states.at(0)).value();
       if (base) inherit();
+    } else if (auto saved_clock = backup::clock_in(record)) {
+      clock = std::move(saved_clock);
     } else if (!backup::is_client_key(record)) {
       catalog.add(record, {.offset = chunks.size()});
       chunks.push_back(record);

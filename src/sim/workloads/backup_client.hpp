@@ -16,7 +16,7 @@ class BackupClient final : public backup::Cluster {
   using Submit = std::function<void(gateway::Operation, std::function<void(gateway::Outcome)>)>;
   BackupClient(Submit submit, std::function<WallTime()> clock) : submit_(std::move(submit)), clock_(std::move(clock)) {}
 
-  void summarize(std::uint32_t partition, api::Callback<std::vector<Bytes>> then) override;
+  void summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) override;
   void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
             api::Callback<api::StoredPage> then) override;
   void read(const format::large::Manifest& value, api::Range range, api::Callback<Bytes> then) override;
@@ -25,6 +25,7 @@ class BackupClient final : public backup::Cluster {
   void put(BytesView key, BytesView value, BytesView context, std::uint64_t deadline, std::uint64_t request_id,
            api::Callback<api::Written> then) override;
   void remove(BytesView key, BytesView context, api::Callback<api::Written> then) override;
+  void close(std::uint32_t partition, const api::Backup::History& history, api::Callback<void> then) override;
   WallTime now() const override { return clock_(); }
 
  private:
@@ -42,6 +43,7 @@ struct MemoryBackup {
 
   std::shared_ptr<const MemoryBackup> base;  ///< until the index has arrived
   backup::RowIndex index;
+  std::optional<causal::VersionVector> clock;
   std::vector<backup::Record> chunks;
   backup::Catalog catalog;
   std::vector<backup::SavedKey> keys;

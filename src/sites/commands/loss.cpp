@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "causal/closed_mark.hpp"
+
 namespace starling::sites {
 
 namespace {
@@ -48,6 +50,19 @@ std::vector<wire::WriteDigest> Loss::lost_values(const wire::RowDigest& held, co
       lost.push_back(write);
   }
   return lost;
+}
+
+bool has_closed_history(const Loss& loss) {
+  const auto has_closed = [](const causal::Seen& one, const causal::Seen& other) {
+    return std::ranges::any_of(other.actors(), [&](const causal::Seen::Entry& entry) {
+      return causal::is_closed_for(entry.first, one.base(), other.base());
+    });
+  };
+  for (std::size_t at = 0; at < loss.holder.seen.size(); ++at) {
+    const causal::Seen &own = loss.holder.seen[at].seen, &theirs = loss.remover.seen[at].seen;
+    if (has_closed(own, theirs) || has_closed(theirs, own)) return true;
+  }
+  return false;
 }
 
 bool harms_production(const Loss& loss, const ring::Homes& homes) {

@@ -33,6 +33,8 @@ inline bool is_in_use(const wire::WriteDigest& write) { return !write.hidden || 
 /// Returns whether the value has a touch that the site has not got.
 bool has_new_touch(const wire::WriteDigest& write, const SiteMap::Site& at, std::size_t partition);
 
+/// Returns whether one of the sites has closed a history of which the other may have further writes.
+bool has_closed_history(const Loss& loss);
 /// After a migration or a restore, a site's data has the actors of another. So its history decides whether a new link
 /// may delete some: a standby only catches up, unless its source has been emptied.
 bool harms_production(const Loss& loss, const ring::Homes& homes);

@@ -178,6 +178,11 @@ class LossCheck : public std::enable_shared_from_this<LossCheck> {
 
   void judge() {
     for (const Loss& loss : losses_) {
+      if (start_.is_new && has_closed_history(loss))
+        return then_(LossReport{
+            "one site was restored from data that the other has too, and has closed that history, so the link could "
+            "skip or delete values that the restore did not bring",
+            "Link an empty cluster instead. To go on, repeat the command with --force"});
       const bool is_new_sink = start_.is_new && loss.site == self_;
       if (loss.own > 0 || (loss.of_exposed > 0 && map_.silent.empty()) ||
           (is_new_sink ? harms_production : empties_home)(loss, sites().homes))

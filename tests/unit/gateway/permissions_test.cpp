@@ -31,7 +31,7 @@ std::map<std::string, Names> expected_callers() {
       {"kv.put kv.delete kv.mput kv.mdelete kv.touch atomic.put atomic.delete atomic.add", "writer write_all"},
       {"kv.upload_begin kv.upload_write kv.upload_find kv.upload_commit kv.upload_abort", "writer write_all"},
       {"bucket.audit", "writer write_all"},
-      {"backup.read backup.write backup.get backup.put backup.atomic_put user.list", "backup"},
+      {"backup.read backup.write backup.get backup.put backup.atomic_put backup.close user.list", "backup"},
       {"backup.summary backup.read_ranges backup.finished backup.delete backup.atomic_get backup.atomic_delete",
        "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics", "monitor"},

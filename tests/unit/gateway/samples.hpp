@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "causal/codec.hpp"
 #include "channel_client.hpp"
 #include "gateway/http/json/json.hpp"
 #include "gateway/http/routing/parameters.hpp"
@@ -124,6 +125,8 @@ struct SampleStore : TinyStore {
     if (name == "upload") return bin(encode(open));
     if (name == "id") return bin(fmt::format("{:016x}{:016x}", open.upload.begun.unix_ms, open.upload.chance));
     if (name == "handle") return bin(signer().handle(manifest));
+    if (name == "clock") return bin(causal::encode(causal::VersionVector()));
+    if (name == "required") return bin(causal::encode(causal::Seen()));
     if (name == "action") return bin("clear");
     if (name == "token_hash") return bin(Bytes(64, 'a'));
     if (Names("offset length partition integer ttl_ms time_ms version replicas").contains(name)) return {"\x05"};

@@ -69,6 +69,7 @@ struct StoreNode {
   static port::ChangeReply canned(const port::ChangeRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupScanRequest&) { return {}; }
   static port::BackupReply canned(const port::BackupGetRequest&) { return {}; }
+  static port::BackupReply canned(const port::CloseHistoryRequest&) { return {}; }
   static port::PolicyReply canned(const port::PolicyRequest&) { return {}; }
   static port::SiteReply canned(const port::SiteRequest&) { return {}; }
   static port::PolicyReply canned(const port::LinkResumeRequest&) { return {}; }

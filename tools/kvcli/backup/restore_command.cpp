@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "backup/backup.hpp"
+#include "backup/close_history.hpp"
 #include "backup/saved_users.hpp"
 #include "kvcli/backup/commands.hpp"
 #include "kvcli/backup/console.hpp"
@@ -28,6 +29,7 @@ struct RestoreArguments {
   backup::RestoreOptions options;
   std::vector<std::string> buckets;
   bool yes{};
+  bool close{};
 };
 
 std::string selection_text(const backup::RestoreOptions& options) {
@@ -155,8 +157,22 @@ backup::Outcome<backup::Chain> open_chain(const backup::RestoreOptions& options,
   return chain;
 }
 
+ExitCode run_close(Session& session, bool yes) {
+  say("This lets the cluster free the keys that were restored from other clusters. Afterwards it takes their backups "
+      "only with --missing, --replace or --exact, and refuses links to them. Writes of a release before 0.7.0 that "
+      "only a removed node has can no longer come back.");
+  if (const ExitCode agreed = yes ? ExitCode::ok : ask_to_go_on(); agreed != ExitCode::ok) return agreed;
+  return run_job(session, {}, [](const backup::Environment& environment) {
+    auto closed = backup::close_histories(environment);
+    if (closed) environment.observer.note("all restored histories are closed");
+    return closed;
+  });
+}
+
 ExitCode run_restore(Session& session, const RestoreArguments& arguments, const backup::FileKeys& keys) {
   const backup::RestoreOptions& options = arguments.options;
+  if (arguments.close) return run_close(session, arguments.yes);
+  if (options.directory.empty()) return report_usage("directory is required");
   if (options.min_ttl && options.mode == RestoreMode::join)
     return report_usage("--min-ttl writes values anew: add --missing, --replace or --exact");
   const auto chain = open_chain(options, keys);
@@ -180,7 +196,7 @@ void add_restore_command(const Builder& build) {
                                                in->options.buckets = buckets_of(build, in->buckets);
                                                return run_restore(build.session, *in, keys);
                                              });
-  restore->add_option("directory", in->options.directory, "The backup")->required()->type_name("DIRECTORY");
+  restore->add_option("directory", in->options.directory, "The backup")->type_name("DIRECTORY");
   tools::add_flag(*restore, protocol::prefix, in->options.prefix);
   restore->add_option("--collection", in->options.collection, "Only this collection; --prefix then selects sort keys")
       ->type_name("NAME")
@@ -205,8 +221,13 @@ void add_restore_command(const Builder& build) {
       ->add_flag_callback(
           "--no-users", [in] { in->options.users = false; }, "Add no users")
       ->excludes(users);
-  restore->add_flag("--yes", in->yes, "Do not ask for confirmation");
   add_buckets(restore, in->buckets);
+  const std::vector<CLI::Option*> others = restore->get_options();
+  CLI::Option* close = restore->add_flag(
+      "--close", in->close, "Restore nothing, but let the cluster free the keys that earlier restores have brought");
+  for (CLI::Option* other : others)
+    if (other != restore->get_help_ptr()) close->excludes(other);
+  restore->add_flag("--yes", in->yes, "Do not ask for confirmation");
 }
 
 }  // namespace starling::cli
