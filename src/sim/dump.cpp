@@ -83,7 +83,8 @@ class Dumping {
           continue;
         }
         const auto number = number_of(row.key);
-        if (!number || !keys.contains(*number)) report(0, fmt::format("n{} has a key that nobody wrote: {:?}", host, row.key.bytes));
+        if (!number || !keys.contains(*number))
+          report(0, fmt::format("n{} has a key that nobody wrote: {:?}", host, row.key.bytes));
       }
       if (page.complete_to.bytes.empty()) break;
       scan.after = page.complete_to;
