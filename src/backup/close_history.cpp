@@ -30,6 +30,10 @@ Outcome<> run(HistoryClosing closing, const Observer& observer) {
 
 void close_restored(const Environment& environment, std::uint32_t partitions, RestoredHistory& history) {
   ClientCluster cluster(environment, partitions);
+  const auto note = [&](std::string_view cause, std::string_view advice) {
+    environment.observer.note(
+        fmt::format("deleting restored keys may not free their space, because {}. {}", cause, advice));
+  };
   std::string cause;
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     auto restored = history.take(partition);
@@ -37,14 +41,13 @@ void close_restored(const Environment& environment, std::uint32_t partitions, Re
     const auto closed = run({cluster, partition, *std::move(restored)}, environment.observer);
     if (closed) continue;
     cause = closed.error().error.message;
-    if (closed.error().error.code != api::ErrorCode::invalid) break;  // the others would fail alike
+    if (closed.error().error.code != api::ErrorCode::invalid)
+      return note(cause, "Repeat the restore when all nodes are up and upgraded");
   }
-  if (cause.empty() && history.leaves_gaps()) cause = "this is a part of a backup, or one of a release before 0.7.0";
-  if (cause.empty()) return;
-  environment.observer.note(
-      fmt::format("deleting restored keys may not free their space, because {}. After your last restore from that "
-                  "cluster, run 'kvcli restore --close'",
-                  cause));
+  if (cause.empty() && history.leaves_gaps())
+    cause = !history.is_whole() ? "this is only a part of the backup"
+                                : "some were written during the backup, or it lacks their history, as before 0.7.0";
+  if (!cause.empty()) note(cause, "After your last restore from that cluster, run 'kvcli restore --close'");
 }
 
 Outcome<> close_histories(const Environment& environment) {

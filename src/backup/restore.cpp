@@ -170,8 +170,10 @@ class KeyWriter {
           "only after its upgrade is finished");
     const auto& failed = report.failed.empty() ? report.in_doubt : report.failed;
     if (failed.empty() && !observer.cancelled()) return {};
-    if (!rule_.dry_run && (failed.empty() || failed.front().error.code != api::ErrorCode::invalid))
-      observer.note("the restore is incomplete: it is safe to run the same command again");
+    const bool is_refused = !failed.empty() && failed.front().error.code == api::ErrorCode::invalid;
+    if (!rule_.dry_run)
+      observer.note(is_refused ? "the restore is incomplete, and may have written other keys"
+                               : "the restore is incomplete: it is safe to run the same command again");
     if (observer.cancelled()) return local_error("interrupted");
     if (lacks_method(failed.front().error))
       return local_error("a node runs an earlier release than this kvcli: upgrade all nodes before the restore");

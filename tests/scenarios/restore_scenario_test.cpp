@@ -90,6 +90,25 @@ TEST_CASE("restores: a closed history is not linked unasked, and a linked one is
   }
 }
 
+TEST_CASE("restores: a backup of a closed selection deletes no value that it never had") {
+  RestoreScene scene;
+  scene.fill(restored_keys);
+  REQUIRE(scene.restore(scene.back_up(), {}, [](BytesView key) { return !key.ends_with('7'); }));
+  REQUIRE(scene.close_for_good());
+  scene.run_for(1min);
+  SUBCASE("by a put") { scene.set(RestoreScene::target, 7, "of the copy"); }
+  SUBCASE("by a delete") { scene.erase(RestoreScene::target, 7); }
+  const ring::Key key = RestoreScene::numbered(7);
+  const auto read = scene.request<port::BackupReply>(RestoreScene::target, port::BackupGetRequest{key});
+  const backup::SavedKey saved{key.bytes, backup::decode_state(read.value().items.at(0).states).value(), {}};
+
+  BackupClient original = scene.client(RestoreScene::source);
+  const backup::RecordSource no_chunks;
+  CHECK_FALSE(scene.await<backup::Fate>(
+      [&](auto then) { backup::restore_key(original, no_chunks, saved, {}, then, {.foreign_id = 1}); }));
+  CHECK(scene.contents(RestoreScene::source, restored_keys).at(key.bytes) == std::vector<Bytes>{"second"});
+}
+
 TEST_CASE("restores: a standby of the restored cluster frees the keys too") {
   RestoreScene scene;
   scene.add_site(RestoreScene::with_partitions(1));

@@ -42,6 +42,7 @@ std::optional<RestoredPartition> RestoredHistory::take(std::uint32_t partition) 
   }
   RestoredPartition restored{.clock = {}, .values = std::move(values.mapped())};
   for (const auto [actor, n] : lowest) restored.clock.advance({actor, n});
+  leaves_gaps_ |= !restored.clock.covers(restored.values.maxima());
   return restored;
 }
 
@@ -61,7 +62,7 @@ void HistoryClosing::next(Completion done) {
 }
 
 api::Result<void> HistoryClosing::on_page(api::StoredPage page) {
-  if (page.clock.empty()) return api::Error{api::ErrorCode::unsupported, {}, "a node runs an earlier release"};
+  if (page.clock.empty()) return api::Error{api::ErrorCode::unsupported, {}, "a node needs an upgrade to 0.7.0"};
   const auto seen = causal::decode_version_vector(page.clock).value_or(causal::VersionVector());
   if (restored_ && seen.covers(restored_->clock)) {
     stage_ = Stage::done;
@@ -77,7 +78,7 @@ api::Result<void> HistoryClosing::on_page(api::StoredPage page) {
     };
     if (restored_ && !causal::visible(*state, now_.unix_ms, false).empty() &&
         std::ranges::any_of(causal::live_dots(*state), is_deleted) && !planted(Bug::closed_over_older_values))
-      return api::Error{api::ErrorCode::invalid, {}, "the cluster has values of an older backup that this one lacks"};
+      return api::Error{api::ErrorCode::invalid, {}, "the cluster has older values of that history"};
     state->context.drop_covered_by(seen);
     highest_.join(state->context);
   }

@@ -32,7 +32,8 @@ class RestoredHistory {
 
   /// Returns nothing if the partition has no saved keys, or cannot be closed.
   std::optional<RestoredPartition> take(std::uint32_t partition);
-  /// Returns whether that holds for a partition with saved keys: the restore was a selection, or the backup is old.
+  bool is_whole() const { return is_whole_; }
+  /// Returns whether some keys of the taken partitions stay open, as do those that were written during the backup.
   bool leaves_gaps() const { return leaves_gaps_; }
 
  private:

@@ -36,11 +36,19 @@ bool is_copy(const causal::Object& state, const causal::Sibling& sibling, const 
   return false;
 }
 
+/// Returns whether `closed` covers a value of `other` by a history that only its own cluster has closed.
+bool drops_by_closing(const causal::Object& closed, const causal::Object& other) {
+  return std::ranges::any_of(causal::live_dots(other), [&](causal::Dot dot) {
+    return closed.context.covers(dot) && closed.find(dot) == nullptr &&
+           causal::is_closed_for(dot.actor, closed.context, other.context);
+  });
+}
+
 api::Error closed_history() {
   return {api::ErrorCode::invalid,
           {},
-          "'kvcli restore --close' has closed the history of this backup, so the cluster cannot tell its new keys from "
-          "deleted ones: pass --missing, --replace or --exact"};
+          "the backup and the cluster share a history that 'kvcli restore --close' has closed for one of them, so a "
+          "join could take values for deleted: pass --missing, --replace or --exact"};
 }
 
 class KeyRestore {
@@ -151,13 +159,10 @@ class KeyRestore {
     current.siblings = std::move(kept);
   }
 
-  /// Returns whether a join would drop a saved value that the cluster may never have had.
+  /// Returns whether a join would drop a value that the other side may never have had.
   bool meets_closed_history(const causal::Object& current) const {
-    if (origin_.foreign_id == 0 || values_.empty() || planted(Bug::joined_after_closing)) return false;
-    return std::ranges::any_of(causal::live_dots(joined_), [&](causal::Dot dot) {
-      return current.context.covers(dot) && current.find(dot) == nullptr &&
-             causal::is_closed_for(dot.actor, current.context, joined_.context);
-    });
+    if (origin_.foreign_id == 0 || planted(Bug::joined_after_closing)) return false;
+    return (!values_.empty() && drops_by_closing(current, joined_)) || drops_by_closing(joined_, current);
   }
 
   void read(const Completion& done) {

@@ -53,8 +53,11 @@ causal::Offer offer_of(causal::Seen dots, causal::Seen absent, bool is_final, Cl
   dots = dots.without(own);
   const causal::Seen held = dots.without(absent);
   causal::Offer offer{.required = held, .seen = std::move(dots), .reaped = absent.maxima(), .relayed = held};
-  if (is_final)
-    for (const auto& [actor, counters] : absent.actors()) offer.seen.add(causal::closed_mark(actor));
+  if (!is_final) return offer;
+  for (const auto& [actor, counters] : absent.actors()) {
+    const causal::Dot mark = causal::closed_mark(actor, site);
+    offer.seen.join(mark.actor, {mark.n, {}});
+  }
   return offer;
 }
 
