@@ -4,6 +4,7 @@
 #include "format/discarded_writes.hpp"
 #include "homes_scene.hpp"
 #include "sim/workloads/http_client.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -270,6 +271,20 @@ TEST_CASE_FIXTURE(Switchover, "so is a delete whose key the new home writes agai
   run_for(20s);
   wait_all();
   CHECK(discarded(0) == "b/lost= ");
+}
+
+TEST_CASE_FIXTURE(Switchover, "no delete is listed for a key that the site never had") {
+  write(0, key("old"));
+  REQUIRE((link({0, 1}) && wait({0, 1})));
+  isolate(0);
+  write(0, key("uncrossed"));
+  succeeded(promote(1, {.all = true, .force = true}));
+  mend_all();
+  run_for(10s);
+  succeeded(promote(0, {.from = name_at(0, 1), .force = true}));
+  run_for(30s);
+  REQUIRE(read(1, key("uncrossed")).found());
+  check_known_fault("the discarded writes name a delete that nobody made", !discarded(1).contains("uncrossed"));
 }
 
 TEST_CASE("and so are all three, although the home has moved on to a third site") {

@@ -2,6 +2,7 @@
 
 #include "causal/codec.hpp"
 #include "histories/expiry_scene.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -225,6 +226,23 @@ TEST_CASE("watches: a lost write leaves the copy although its dot is issued agai
   write_again();
   scene.check_copy();
   CHECK(scene.restarts.contains("rollback"));
+}
+
+TEST_CASE("watches: a write that has the dot of a lost one is delivered, although the lost item is written again") {
+  WatchScene scene;
+  scene.append(2);
+  scene.check_copy();
+  const port::PutRequest put{.key = WatchScene::item("k"), .value = "v", .w = one_replica};
+  scene.lose_writes_unnoticed([&] {
+    scene.ask<port::PutReply>(put);
+    scene.check_copy();
+  });
+  scene.append(1);
+  scene.ask<port::PutReply>(put);
+  scene.world.run_for(1s);
+  REQUIRE(scene.ask<port::ScanReply>(port::QueryRequest{scene.range}).items.size() == 4);
+  for (int polls = 0; !scene.poll(); ++polls) REQUIRE(polls < 20);
+  check_known_fault("a watch misses a write whose dot an unnoticed rollback has reissued", scene.copy.size() == 4);
 }
 
 TEST_CASE("watches: a write that only one replica had does not expire the position unless it is lost") {

@@ -49,14 +49,13 @@ inline std::optional<std::size_t> number_of(const ring::Key& key) {
   return plain_key(number).bytes == key.bytes ? std::optional(number) : std::nullopt;
 }
 
-/// Returns whether a site has stored the key to keep a write of an atomic key or item of a history, or of
-/// PipelineClients.
+/// Returns whether a site has stored the key to keep a write of some atomic key or item of a history.
 inline bool keeps_discarded_write(const ring::Key& key) {
   if (key.bucket() != format::discarded_bucket || key.collection() != format::discarded_collection) return false;
   BytesView name = key.key().substr(0, key.key().rfind('@'));
   name = name.substr(0, name.rfind('#'));  // the hash of an item
   name.remove_prefix(name.rfind('/') + 1);
-  return History::key_of(name).has_value() || name.starts_with("chain");
+  return History::key_of(name).has_value();
 }
 
 inline std::set<std::size_t> first_keys(std::size_t count) {
