@@ -6,6 +6,7 @@
 
 namespace starling::causal {
 
+/// Returns the made-up actor whose entry says that `actor` is closed.
 inline ActorId closed_mark_of(ActorId actor) {
   constexpr std::uint64_t salt = 0x636c6f736564;
   return ActorId{hash_words(actor.value, salt) | 1};

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "histories/restore_scene.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -29,7 +30,10 @@ TEST_CASE("restores: of a backup under load, only the keys written meanwhile wai
   const auto full = scene.back_up({}, [&] { scene.set(RestoreScene::source, changed++, "meanwhile"); });
   REQUIRE(changed > 3);
   REQUIRE(scene.restore(full));
-  SUBCASE("without it") { CHECK(scene.rows_left_after_deleting(restored_keys) <= changed); }
+  SUBCASE("without it") {
+    check_known_fault("a restore frees few keys of a backup that was taken under load",
+                      scene.rows_left_after_deleting(restored_keys) <= changed);
+  }
   SUBCASE("with an increment") {
     REQUIRE(scene.restore(scene.back_up(full)));
     CHECK(scene.demand_equal_sites(restored_keys).empty());

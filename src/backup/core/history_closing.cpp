@@ -10,6 +10,7 @@
 #include "causal/parts.hpp"
 #include "causal/visibility.hpp"
 #include "format/key.hpp"
+#include "ring/ring.hpp"
 
 namespace starling::backup {
 
@@ -18,8 +19,7 @@ void RestoredHistory::add_clock(std::uint32_t saved_partition, causal::VersionVe
 }
 
 void RestoredHistory::add_key(BytesView key, const std::vector<causal::Dot>& values, Fate fate) {
-  const auto partition = static_cast<std::uint32_t>((ring::token_of(key).value >> 32) * partitions_ >> 32);
-  causal::Seen& dots = values_[partition];
+  causal::Seen& dots = values_[ring::partition_of(ring::token_of(key), partitions_).value];
   // Some modes do not join an expired value. The cluster would delete it anyway.
   if (fate == Fate::expired || fate == Fate::removed || fate == Fate::none) return;
   for (const causal::Dot dot : values) dots.add(dot);

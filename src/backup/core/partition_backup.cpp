@@ -69,7 +69,6 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
         else if (progress.bytes < value.bytes)
           pending_.push_back(value);
       }
-      clock_.trim_context(record);
       page_.items.push_back(std::move(record));
     }
   }

@@ -16,27 +16,16 @@ Bytes clock_key() { return ring::join_names(ring::reserved_bucket, "row clock");
 }  // namespace
 
 void PartitionClock::on_read(BytesView encoded) {
-  of_page_ = causal::decode_version_vector(encoded).value_or(causal::VersionVector());
+  const auto of_page = causal::decode_version_vector(encoded).value_or(causal::VersionVector());
   if (!std::exchange(has_read_, true) || planted(Bug::highest_clock_saved)) {
-    clock_ = of_page_;
+    clock_ = of_page;
     return;
   }
   // A dot may belong to a key of any page, so the replicas of every page must have seen it.
   causal::VersionVector common;
   for (const causal::Dot last : clock_.entries())
-    if (const std::uint64_t n = std::min(last.n, of_page_[last.actor]); n > 0) common.advance({last.actor, n});
+    if (const std::uint64_t n = std::min(last.n, of_page[last.actor]); n > 0) common.advance({last.actor, n});
   clock_ = std::move(common);
-}
-
-void PartitionClock::trim_context(Record& record) const {
-  if (clock_ == of_page_ || record.states.size() != 1) return;
-  auto state = causal::decode_object(record.states.front());
-  const auto is_older = [this](const causal::Sibling& sibling) { return clock_.covers(sibling.dot); };
-  if (!state || !std::ranges::all_of(state->siblings, is_older)) return;
-  // The result is the state that the first page would have had: what the row itself stores, filled with that clock.
-  state->context.drop_covered_by(of_page_);
-  state->context.join(clock_);
-  record.states.front() = causal::encode(*state);
 }
 
 std::optional<Record> PartitionClock::record() const {

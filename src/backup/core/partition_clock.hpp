@@ -12,15 +12,11 @@ class PartitionClock {
  public:
   /// Notes StoredPage::clock, or that of the summaries. An older node sends none, and the backup then has none.
   void on_read(BytesView encoded);
-  /// Takes the writes that other keys have had during the backup out of a record of the last page. They would keep the
-  /// restored row from being freed, because the clock does not cover them.
-  void trim_context(Record& record) const;
   /// Returns the record that holds the clock, if there is one.
   std::optional<Record> record() const;
 
  private:
   causal::VersionVector clock_;
-  causal::VersionVector of_page_;
   bool has_read_{};
 };
 

@@ -160,8 +160,7 @@ backup::Outcome<backup::Chain> open_chain(const backup::RestoreOptions& options,
 ExitCode run_close(Session& session, bool yes) {
   say("This lets the cluster free the keys that were restored from other clusters. Afterwards, backups between it "
       "and those clusters may need --missing, --replace or --exact, and links between them are refused. Writes of a "
-      "release before 0.7.0 that "
-      "only a removed node has can no longer come back.");
+      "release before 0.7.0 that only a removed node has can no longer come back.");
   if (const ExitCode agreed = yes ? ExitCode::ok : ask_to_go_on(); agreed != ExitCode::ok) return agreed;
   return run_job(session, {}, [](const backup::Environment& environment) {
     auto closed = backup::close_histories(environment);
