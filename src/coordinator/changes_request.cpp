@@ -103,19 +103,9 @@ Progress ChangesRequest::on_items(storage::ScanAnswer joined, Step& step) {
   if (!found_.names.empty()) return deliver(std::move(joined), step);
   found_ = {{}, Bytes(joined.complete_to.key()), std::move(joined.seen)};
   for (const storage::ScannedRow& row : joined.rows) found_.names.emplace_back(row.key.key());
-  is_quiet_ &= found_.names.empty();
-  add_unconfirmed_names();
-  return found_.names.empty() ? end_page({}, step) : Progress::next_stage;
-}
-
-void ChangesRequest::add_unconfirmed_names() {
-  for (const Bytes& name : position().unconfirmed.names()) {
-    if (name <= position().reached || (!found_.reached.empty() && name > found_.reached)) continue;
-    const auto next = std::ranges::lower_bound(found_.names, name);
-    if (next != found_.names.end() && *next == name) continue;
-    found_.names.insert(next, name);
-    found_.unnamed.push_back(name);
-  }
+  if (found_.names.empty()) return end_page({}, step);
+  is_quiet_ = false;
+  return Progress::next_stage;
 }
 
 Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
@@ -123,7 +113,7 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
   at.add_known(joined.seen);
   found_.seen = found_.seen.intersection(joined.seen);  // a replica of the first round may have failed
   // These states may be older than some that the consumer has. Those are then to be delivered again.
-  if (found_.names.size() > found_.unnamed.size()) at.covered = at.covered.intersection(joined.seen);
+  at.covered = at.covered.intersection(joined.seen);
   if (!joined.complete_to.bytes.empty()) found_.reached = joined.complete_to.key();
   std::vector<port::ScanReply::Item> items;
   std::vector<causal::Dot> unsettled;
@@ -139,11 +129,6 @@ Progress ChangesRequest::deliver(storage::ScanAnswer joined, Step& step) {
     storage::ScannedRow row = next != joined.rows.end() && next->key.key() == name
                                   ? std::move(*next++)
                                   : storage::ScannedRow{storage::item_key(request().range, name), joined.absent};
-    if (std::ranges::contains(found_.unnamed, name)) {
-      if (at.unconfirmed.confirm(name, writes_of(row, step), joined.seen, at.covered)) continue;
-      return give_up(position_expired(writes_lost), step);
-    }
-    at.unconfirmed.on_delivered(name, writes_of(row, step));
     add_unshared(row.object, unsettled);
     auto item = show_row(row, request().names_only, step);
     if (!item) return give_up(std::move(item.error()), step);
@@ -165,7 +150,7 @@ Progress ChangesRequest::end_page(std::vector<port::ScanReply::Item> items, Step
   at.advance(page.reached, page.seen);
   const bool ends_pass = page.reached.empty();
   if (!items.empty()) {
-    const bool is_current = began_pass_ || (at.covered.covers(page.seen) && at.unconfirmed.empty()) || !at.history;
+    const bool is_current = began_pass_ || at.covered.covers(page.seen) || !at.history;
     return answer(reply_with(std::move(items), !ends_pass || !is_current, step), step);
   }
   began_pass_ |= ends_pass;

@@ -31,7 +31,6 @@ class ChangesRequest final : public ItemReader {
     std::vector<Bytes> names;
     Bytes reached;
     causal::Seen seen;
-    std::vector<Bytes> unnamed{};  ///< those of `names` that are only read because they are unconfirmed
   };
 
   /// The first R pages of such a round, and what all replicas that have answered it hold.
@@ -47,8 +46,6 @@ class ChangesRequest final : public ItemReader {
   Progress continue_survey(Step& step);
   Progress end_survey(Step& step);
   Progress on_items(storage::ScanAnswer joined, Step& step) override;
-  /// Adds those that belong to this page to `found_`.
-  void add_unconfirmed_names();
   Progress deliver(storage::ScanAnswer joined, Step& step);
   Progress end_page(std::vector<port::ScanReply::Item> items, Step& step);
   Progress start_from_now(const std::vector<storage::ScanAnswer>& pages, Step& step);

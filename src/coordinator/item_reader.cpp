@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "base/hash.hpp"
 #include "coordinator/read_repair.hpp"
 
 namespace starling::coordinator {
@@ -32,7 +31,7 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
   ensure(!pages.empty() && pages.size() <= round().places.size(), "each page has its replica");
   const storage::Scan& scan = round().scan;
   const bool only_repairs = !std::exchange(unrepaired_, {}).empty();
-  std::set<ring::Key> differing = differing_keys(pages, round().order());
+  const std::set<ring::Key> differing = differing_keys(pages, round().order());
   if (!only_repairs && step.view.ring.policy().sites.has_other_site())
     unshared_ = unshared_values(pages, differing, round().order());
   for (const ring::Key& key : differing) {
@@ -41,7 +40,6 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
     else if (scan.items)
       unrepaired_.emplace_back(key.key());
   }
-  if (!only_repairs) differing_ = std::move(differing);
   if (!scan.items || ring::is_register(ring::classify(scan.items->range.collection))) {
     const Disputes::Options options{.partition = scan.partition,
                                     .order = round().order(),
@@ -63,19 +61,6 @@ Progress ItemReader::on_pages(std::vector<storage::ScanAnswer> pages, Step& step
 void ItemReader::add_unshared(const causal::Object& row, std::vector<causal::Dot>& dots) const {
   for (const causal::Sibling& sibling : row.siblings)
     if (std::ranges::binary_search(unshared_, sibling.dot)) dots.push_back(sibling.dot);
-}
-
-port::RowWrites ItemReader::writes_of(const storage::ScannedRow& row, const Step& step) const {
-  port::RowWrites writes{.replicas_differ = differing_.contains(row.key) &&
-                                            step.view.ring.policy().allows(ring::Feature::unconfirmed_rows)};
-  std::set<std::uint64_t> ids;  // the attempts of a retried write share one, and any of them may be dropped
-  for (const causal::Sibling& sibling : row.object.siblings) {
-    if (sibling.dot.n == 0) continue;  // that of a disputed register
-    writes.dots.push_back(sibling.dot);
-    if (!sibling.tombstone) ids.insert(sibling.request != 0 ? sibling.request : sibling.hlc);
-  }
-  for (const std::uint64_t id : ids) writes.digest += static_cast<std::uint32_t>(hash_words(id));
-  return writes;
 }
 
 Progress ItemReader::on_part_done(Step& step) {

@@ -1,12 +1,10 @@
 #pragma once
 
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "coordinator/disputes.hpp"
 #include "coordinator/page_reader.hpp"
-#include "port/changes.hpp"
 
 namespace starling::coordinator {
 
@@ -32,8 +30,6 @@ class ItemReader : public PageReader {
   Progress on_pages(std::vector<storage::ScanAnswer> pages, Step& step) override;
   /// Appends the dots of those values of a joined row that one of the replicas lacks, if the cluster is linked.
   void add_unshared(const causal::Object& row, std::vector<causal::Dot>& dots) const;
-  /// Describes a joined row of the last round.
-  port::RowWrites writes_of(const storage::ScannedRow& row, const Step& step) const;
 
   PageBudget budget_;
   bool wants_receipts_{};
@@ -49,7 +45,6 @@ class ItemReader : public PageReader {
   std::vector<Bytes> unrepaired_;      ///< the sort keys for that further round
   storage::ScanAnswer joined_;         ///< waits for it
   std::vector<causal::Dot> unshared_;  ///< ascending; see add_unshared()
-  std::set<ring::Key> differing_;      ///< the rows of joined_ about which the replicas differ
   std::optional<Disputes> disputes_;
 };
 

@@ -105,7 +105,6 @@ void ItemWatches::join_idle_group(const Key& key, Instant now) {
   if (Schedule::Group* idle = schedule_.find(idle_key)) {
     WatchPosition& shared = idle->state.position;
     if (!waits_unchanged(idle, now) || shared.history != own->state.position.history) return;
-    if (shared.unconfirmed != own->state.position.unconfirmed) return;
     // The shared position covers only what both have delivered, and knows what either knows. A consumer may thus get an
     // item twice, but misses neither an item nor a rollback.
     shared.covered = shared.covered.intersection(own->state.position.covered);

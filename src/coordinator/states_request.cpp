@@ -76,7 +76,8 @@ Progress StatesRequest::on_items(storage::ScanAnswer joined, Step& step) {
     while (next != joined.rows.end() && next->key < key) ++next;  // another key with the same token
     storage::ScannedRow row =
         next != joined.rows.end() && next->key == key ? std::move(*next++) : storage::ScannedRow{key, joined.absent};
-    reply.rows.push_back(writes_of(row, step));
+    for (const causal::Sibling& sibling : row.object.siblings)
+      if (sibling.dot.n != 0) reply.dots.push_back(sibling.dot);  // that of a disputed row has none
     add_unshared(row.object, reply.unsettled);
     Bytes receipts = wants_receipts_ && ring::is_register(key.kind) ? receipts_in(row.object, step.view.time) : Bytes();
     auto state = show_state(std::move(row), request_->names_only, step);

@@ -39,7 +39,7 @@ std::optional<std::string_view> WatchPosition::check(const Findings& found) {
   if (before.latest_wins != now.latest_wins) return "the bucket resolves conflicts differently now";
   // A replica that has not answered may have the writes. If it is removed, the partition's version changes.
   const bool may_be_elsewhere = !found.heard_all && (before.version == now.version || !found.keeps_history);
-  if (!found.holds_known && !may_be_elsewhere) return writes_lost;
+  if (!found.holds_known && !may_be_elsewhere) return "the replicas lack writes that they had, as after a rollback";
   // If that replica stays down, queries lack its writes, and so must the copy. A restart should take less time.
   constexpr std::uint64_t missing_ms_max = 30'000;
   if (found.holds_known)
@@ -92,9 +92,7 @@ void write_position(ByteWriter& out, const WatchPosition& position) {
     out.sized_bytes(causal::encode_compact(implied.covers(position.known) ? causal::Seen() : position.known));
     out.byte(position.is_behind ? 1 : 0);
     out.varint(position.missing_since.unix_ms);
-    if (position.unsettled.empty() && position.unconfirmed.empty()) return;
-    out.sized_bytes(causal::encode_compact(position.unsettled));
-    if (!position.unconfirmed.empty()) position.unconfirmed.write(out);
+    if (!position.unsettled.empty()) out.sized_bytes(causal::encode_compact(position.unsettled));
   }
 }
 
@@ -114,7 +112,6 @@ Result<WatchPosition> read_position(BytesView bytes, const KnownBaselines& known
     position.is_behind = in.byte() != 0;
     position.missing_since = {in.varint()};
     if (!in.rest().empty()) position.unsettled = read_seen();
-    if (!in.rest().empty()) position.unconfirmed = UnconfirmedRows::read(in);
   }
   if (lacks_baseline && known.are_all) return fail(ErrorCode::position_expired, "the cluster was rolled back");
   if (lacks_baseline) return fail(ErrorCode::not_ready, missing_baseline_message);

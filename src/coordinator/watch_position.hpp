@@ -9,7 +9,6 @@
 #include "base/time.hpp"
 #include "causal/codec.hpp"
 #include "causal/seen.hpp"
-#include "coordinator/unconfirmed_rows.hpp"
 #include "format/item.hpp"
 
 namespace starling::coordinator {
@@ -41,7 +40,6 @@ struct WatchPosition {
   /// In a linked cluster, the delivered values that one of the replicas read has lacked, until a later read finds them
   /// at all of its replicas. If their only replica is lost, a resync can delete them without leaving a tombstone.
   causal::Seen unsettled{};
-  UnconfirmedRows unconfirmed{};
 
   /// What the replicas have answered to a search for changes.
   struct Findings {
@@ -85,7 +83,6 @@ Result<WatchPosition> decode_position(BytesView bytes, const ring::ItemRange& ra
                                       const KnownBaselines& known = {});
 /// Returns the error that tells a consumer to start again.
 Error position_expired(std::string_view cause);
-inline constexpr std::string_view writes_lost = "the replicas lack writes that they had, as after a rollback";
 inline constexpr std::string_view item_kind_changed = "the bucket has changed between plain and atomic items";
 
 }  // namespace starling::coordinator

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <ranges>
 #include <span>
 #include <utility>
 
@@ -26,8 +25,7 @@ causal::Seen seen_by_readers(const port::StatesReply& read, const PartitionNames
     if (std::ranges::count(read.replicas, answer.node) != 0) seen.join(answer.seen);
   // Dots that a reference stands for would pile up in the position.
   if (std::ranges::none_of(names.held.actors(), causal::may_be_reference, &causal::Seen::Entry::second))
-    for (const port::RowWrites& row : read.rows)
-      for (const causal::Dot& dot : row.dots) seen.add(dot);
+    for (const causal::Dot& dot : read.dots) seen.add(dot);
   seen.rebase(read.base.baseline());
   return seen;
 }
@@ -89,7 +87,6 @@ std::optional<NamedPage> PartitionPass::take_names(PartitionNames names) {
     // A replica that has forgotten deletes does not speak for all that it has seen.
     if (position.first_pass || !answer.lacks_deletes || planted(Bug::feed_ignores_reaping)) page.seen.join(answer.seen);
   }
-  add_unconfirmed_keys(page);
   std::ranges::sort(page.keys);
   page.keys.erase(std::ranges::unique(page.keys).begin(), page.keys.end());
   if (!page.reached.bytes.empty()) page.keys.erase(std::ranges::upper_bound(page.keys, page.reached), page.keys.end());
@@ -97,16 +94,6 @@ std::optional<NamedPage> PartitionPass::take_names(PartitionNames names) {
   if (!page.keys.empty()) return page;
   advance(page);
   return std::nullopt;
-}
-
-void PartitionPass::add_unconfirmed_keys(NamedPage& page) const {
-  for (const Bytes& name : position.unconfirmed.names()) {
-    ring::Key key = ring::Key::from_bytes(name).value();
-    const bool is_ahead = last_key().empty() || ring::Key::from_bytes(last_key()).value() < key;
-    if (!is_ahead || std::ranges::contains(page.keys, key)) continue;
-    page.keys.push_back(key);
-    page.unnamed.push_back(std::move(key));
-  }
 }
 
 port::StatesRequest PartitionPass::states_request(const NamedPage& page) const {
@@ -124,24 +111,16 @@ void PartitionPass::take_states(NamedPage page, port::StatesReply read, bool all
   const causal::Seen seen = seen_by_readers(read, page.names);
   position.add_known(seen);
   position.add_unsettled(read.unsettled);
-  const auto is_named = [&](const port::KeyState& state) { return !std::ranges::contains(page.unnamed, state.key); };
   // These states may be older than some that the reader has. Those are then to be delivered again.
-  if (std::ranges::any_of(read.states, is_named)) position.covered = position.covered.intersection(seen);
+  position.covered = position.covered.intersection(seen);
   page.seen = page.seen.intersection(seen);  // a replica of the first round may have failed
-  for (auto&& [state, row] : std::views::zip(read.states, read.rows)) {
-    if (!is_named(state)) {
-      if (position.unconfirmed.confirm(state.key.bytes, row, seen, position.covered)) continue;
-      error = expired(coordinator::writes_lost);
-      return;
-    }
-    position.unconfirmed.on_delivered(state.key.bytes, row);
-    for (const causal::Dot& dot : row.dots) {
-      if (!seen.contains(dot)) continue;
-      page.seen.add(dot);  // perhaps written since the first round
-      position.add_delivered(dot);
-    }
-    if (!state.deleted || !position.first_pass || all_deletes) changes.push_back(std::move(state));
+  for (const causal::Dot& dot : read.dots) {
+    if (!seen.contains(dot)) continue;
+    page.seen.add(dot);  // perhaps written since the first round
+    position.add_delivered(dot);
   }
+  for (port::KeyState& state : read.states)
+    if (!state.deleted || !position.first_pass || all_deletes) changes.push_back(std::move(state));
   advance(page);
 }
 
@@ -150,8 +129,7 @@ void PartitionPass::advance(const NamedPage& page) {
   position.advance(page.reached.bytes, page.seen);
   has_advanced = true;
   has_ended_ = page.reached.bytes.empty();
-  is_current_ =
-      has_ended_ && (began_here_ || (position.covered.covers(page.names.held) && position.unconfirmed.empty()));
+  is_current_ = has_ended_ && (began_here_ || position.covered.covers(page.names.held));
 }
 
 }  // namespace starling::feed

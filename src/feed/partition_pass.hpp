@@ -17,8 +17,6 @@ struct NamedPage {
   ring::Key reached{};     ///< empty: the end of the partition
   causal::Seen seen{};     ///< the page names each key in its range that has one of these dots, unless that is covered
   PartitionNames names{};  ///< without their keys
-  /// Those of `keys` that are only read because they are unconfirmed.
-  std::vector<ring::Key> unnamed{};
 };
 
 /// Advances one partition's position, page by page, until a pass has ended.
@@ -60,8 +58,6 @@ class PartitionPass {
 
  private:
   Bytes last_key() const;
-  /// Adds those that the pass has not reached yet.
-  void add_unconfirmed_keys(NamedPage& page) const;
   void advance(const NamedPage& page);
 
   bool began_here_ = position.reached.empty();

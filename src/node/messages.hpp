@@ -117,7 +117,10 @@ struct ClusterMessages : CommonMessages {
     const ring::Ring& ring = cluster.ring();
     cluster.actor_witness.on_message(from, message, ring, out, cluster.coordinator.last_acknowledged(from, ring));
   }
-  void operator()(wire::ActorCheckReply&& message) { cluster.actor_check.on_reply(from, message, cluster.ring(), out); }
+  void operator()(wire::ActorCheckReply&& message) {
+    cluster.actor_witness.on_reply(message);
+    cluster.actor_check.on_reply(from, message, cluster.ring(), out);
+  }
   void operator()(wire::RingFetch&& message) { cluster.book.on_message(from, message, out); }
   void operator()(wire::RingIs&& message) { hear_of(message); }
   void operator()(wire::EpochReport&& message) {

@@ -58,20 +58,12 @@ struct StatesRequest {
   bool receipts{};
 };
 
-/// The writes in a row that has been read.
-struct RowWrites {
-  std::vector<causal::Dot> dots{};  ///< of its siblings
-  std::uint32_t digest{};           ///< of its values; it also tells two writes with one dot apart
-  bool replicas_differ{};           ///< about its plain values
-  friend bool operator==(const RowWrites&, const RowWrites&) = default;
-};
-
 struct StatesReply {
-  std::vector<KeyState> states;    ///< of the first keys, as many as fit
-  ring::Key complete_to{};         ///< if some are left out: they follow this key
-  std::vector<NodeId> replicas{};  ///< have been read
-  causal::VersionVector base{};    ///< they have seen at least these dots
-  std::vector<RowWrites> rows{};   ///< one for each state
+  std::vector<KeyState> states;     ///< of the first keys, as many as fit
+  ring::Key complete_to{};          ///< if some are left out: they follow this key
+  std::vector<NodeId> replicas{};   ///< have been read
+  causal::VersionVector base{};     ///< they have seen at least these dots
+  std::vector<causal::Dot> dots{};  ///< of the siblings in these states
   // These two are set only in a linked cluster.
   std::vector<causal::Dot> unsettled{};  ///< of the plain values in these states that one of the replicas lacks
   std::uint64_t version_max{};           ///< of the registers that were read, including the deleted ones

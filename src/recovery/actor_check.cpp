@@ -15,6 +15,11 @@ namespace {
 
 constexpr Duration confirm_again = 500ms;
 
+/// Before baselines, each new actor makes every context longer for good, which only a linked cluster has to accept.
+bool needs_vouching(const ring::Ring& ring) {
+  return ring.policy().allows(ring::Feature::baselines) || ring.policy().sites.has_other_site();
+}
+
 }  // namespace
 
 void ActorCheck::start(Instant now, port::Outbox& out) {
@@ -37,9 +42,10 @@ void ActorCheck::doubt_all(const ring::Ring& ring, port::Outbox& out) {
   doubted_.insert(partitions.begin(), partitions.end());
   waiting_.clear();
   rolled_back_ = true;
-  out.notice(port::NoticeKind::actor_doubted, port::Severity::warning, {},
-             "a peer knows a later state of this data directory, which must have been rolled back: every partition will "
-             "issue its next write under a new actor");
+  out.notice(
+      port::NoticeKind::actor_doubted, port::Severity::warning, {},
+      "a peer knows a later state of this data directory, which must have been rolled back: every partition will "
+      "issue its next write under a new actor");
   stage_ = Stage::doubting;
   store(out);
 }
@@ -64,7 +70,8 @@ void ActorCheck::on_stored(port::Ticket ticket, const Result<storage::Answer>& a
   if (stage_ != Stage::listing) return;
   stage_ = Stage::asking;
   ++question_.value;
-  is_linked_ = ring.policy().sites.has_other_site();
+  needs_vouching_ = needs_vouching(ring);
+  may_have_readers_ = ring.policy().sites.has_other_site();
   claimed_.clear();
   if (const auto* actors = std::get_if<storage::ListActorsAnswer>(&*answer)) {
     divide(actors->claims, ring);
@@ -121,6 +128,8 @@ void ActorCheck::on_reply(NodeId from, const wire::ActorCheckReply& reply, const
     rolled_back_ = true;
   }
   is_vouched_for_ |= reply.vouches;
+  may_have_readers_ |=
+      reply.knows_readers || (!reply.vouches && std::ranges::contains(ring.neighbours_of(self_), from));
   waiting_.erase(neighbour);
   if (waiting_.empty()) conclude(out);
 }
@@ -149,11 +158,12 @@ void ActorCheck::conclude(port::Outbox& out) {
                            "more than this data directory, for {} not every replica answered in time{}{}",
                            doubted_.size(), ahead, unconfirmed, silent.empty() ? "" : ": silent were ",
                            fmt::join(silent, ", ")));
-  if (is_linked_ && (unclean_stop_ || !is_vouched_for_) && !claimed_.empty() && !planted(Bug::actors_kept_unvouched)) {
+  const bool may_reuse_dots = !is_vouched_for_ || (unclean_stop_ && may_have_readers_);
+  if (needs_vouching_ && may_reuse_dots && !claimed_.empty() && !planted(Bug::actors_kept_unvouched)) {
     doubted_.merge(claimed_);
     out.notice(port::NoticeKind::actor_doubted, port::Severity::info, {},
                "every partition will issue its next write under a new actor: after a crash or a stop of the whole "
-               "cluster, a linked site may know more than this data directory");
+               "cluster, a watch or a linked site may know more than this data directory");
   }
   stage_ = doubted_.empty() ? Stage::done : Stage::doubting;
   if (stage_ == Stage::doubting) store(out);
@@ -165,7 +175,7 @@ void ActorCheck::arm(Instant at, port::Outbox& out) {
 }
 
 void announce_serving(NodeId peer, const ring::Ring& ring, port::Outbox& out) {
-  if (ring.policy().sites.has_other_site()) out.send(peer, wire::ActorCheck{.serving = true});
+  if (needs_vouching(ring)) out.send(peer, wire::ActorCheck{.serving = true});
 }
 
 void ActorWitness::on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out,
@@ -197,10 +207,11 @@ void ActorWitness::on_stored(port::Ticket ticket, const Result<storage::Answer>&
   if (asked == asked_.end()) return;
   wire::ActorCheckReply reply{.request = asked->second.request, .acknowledged = asked->second.acknowledged};
   reply.vouches = have_served_.contains(asked->first);
-  if (!answer)
-    reply.error = answer.error();
-  else if (const auto* checked = std::get_if<storage::CheckActorsAnswer>(&*answer))
+  if (!answer) reply.error = answer.error();
+  if (const auto* checked = answer ? std::get_if<storage::CheckActorsAnswer>(&*answer) : nullptr) {
     reply.ahead = checked->ahead;
+    reply.knows_readers = knows_readers_ || checked->has_had_readers;
+  }
   out.send(asked->first, std::move(reply));
   asked_.erase(asked);
 }

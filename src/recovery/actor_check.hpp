@@ -22,9 +22,10 @@ namespace starling::recovery {
 /// A node that only stored other nodes' writes has no such dots. So each neighbour also names the last write that this
 /// node has acknowledged to it; a directory that lacks that write was rolled back.
 ///
-/// A linked site may have read dots that no peer knows: the last ones before a crash, or any if the whole cluster was
-/// rolled back. So a node of a linked cluster keeps its actors only after a clean stop, and only if a peer *vouches*
-/// for it, which has been running since the node last served.
+/// If the whole cluster was rolled back, no peer knows better. So a node keeps its actors only if a peer *vouches* for
+/// it, which has been running since the node last served. A crash may also have lost the last dots before any peer got
+/// them. A linked site, a watch or the feed may have them all the same, and would skip new writes that reuse them. So
+/// after a crash, the node keeps its actors only if all neighbours vouch, and none knows of such a reader.
 class ActorCheck {
  public:
   /// `retired`: actors that issue no more. The others are asked about them too, since that shows a rollback.
@@ -70,7 +71,8 @@ class ActorCheck {
   port::Tickets& tickets_;
   std::vector<storage::ActorClaim> retired_;
   bool unclean_stop_;
-  bool is_linked_{};
+  bool needs_vouching_{};
+  bool may_have_readers_{};
   bool is_vouched_for_{};
   std::set<PartitionId> claimed_;  ///< the partitions that have an actor
   Stage stage_{Stage::idle};
@@ -85,7 +87,7 @@ class ActorCheck {
   Instant deadline_;
 };
 
-/// Tells a peer that this node is serving, so that the peer can vouch for its next start. Only linked clusters do so.
+/// Tells a peer that this node is serving, so that the peer can vouch for its next start.
 void announce_serving(NodeId peer, const ring::Ring& ring, port::Outbox& out);
 
 /// The other side: looks up for a neighbour that has just started whether we know its actors better.
@@ -97,6 +99,8 @@ class ActorWitness {
   void on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out,
                   std::optional<wire::ActorCheck::Claim> acknowledged = {});
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Outbox& out);
+  /// Takes the answers to this node's own check, so that its restart forgets no reader.
+  void on_reply(const wire::ActorCheckReply& reply) { knows_readers_ |= reply.knows_readers; }
 
  private:
   struct Question {
@@ -108,6 +112,7 @@ class ActorWitness {
   port::Tickets& tickets_;
   std::map<NodeId, Question> asked_;  ///< the last question of each
   std::set<NodeId> have_served_;      ///< while this process was running
+  bool knows_readers_{};
 };
 
 }  // namespace starling::recovery

@@ -150,8 +150,6 @@ struct Feature {
 
   /// Contexts and siblings hold the ids of the writes that they replace (causal/attempts.hpp).
   static constexpr ClusterFeature replaced_ids{since("0.7.0")};
-  /// The position of a watch or of the feed names the rows about which the replicas have differed.
-  static constexpr ClusterFeature unconfirmed_rows{since("0.7.0")};
   /// Every node honours the receipt or the idempotency record of a write that was not applied (atomic/batch.cpp).
   static constexpr ClusterFeature unapplied_receipts{since("0.7.0")};
   /// An idempotency key that is used again after its window gives another request id (IdempotencyRecord::period).

@@ -47,8 +47,9 @@ Failovers with_failover(const Sites& sites, const Homes& next, const Failover& h
     BucketFailovers after = to.site == self ? BucketFailovers() : known;
     after.last = {crossed_ms, heard.noticed_ms};
     if (!is_deposed) return after;
+    const bool has_crossed = heard.crossed_ms > known.last.crossed_ms;  // since this site had taken over
     return BucketFailovers{after.last, after.last, std::max(heard.crossed_ms, known.last.crossed_ms),
-                           from.failovers * lead_per_failover_ms};
+                           has_crossed ? heard.crossed_ms + from.failovers * lead_per_failover_ms : 0};
   };
   Failovers after{crossed_ms, of_bucket(before.others, sites.homes.others, next.others)};
   for (const Homes* homes : {&sites.homes, &next})

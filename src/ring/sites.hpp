@@ -75,7 +75,8 @@ struct BucketFailovers {
   Failover last{};
   Failover deposing{};      ///< the last one that took the home from this site
   std::uint64_t held_ms{};  ///< the site has had every key that the new home has from before this time
-  std::uint64_t lead_ms{};  ///< of its versions over the clock, until then
+  /// The versions that it has issued until then are about those of this time. 0: the new home has none of them.
+  std::uint64_t version_ms{};
 
   friend bool operator==(const BucketFailovers&, const BucketFailovers&) = default;
 };

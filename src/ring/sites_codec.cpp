@@ -41,7 +41,7 @@ std::uint8_t read_entry_head(ByteReader& in, auto& entry, std::uint8_t more_flag
 void write_failovers(ByteWriter& out, const Failovers& all) {
   const auto write = [&](const BucketFailovers& one) {
     for (const std::uint64_t ms : {one.last.crossed_ms, one.last.noticed_ms, one.deposing.crossed_ms,
-                                   one.deposing.noticed_ms, one.held_ms, one.lead_ms})
+                                   one.deposing.noticed_ms, one.held_ms, one.version_ms})
       out.varint(ms);
   };
   out.varint(all.last_crossed_ms);

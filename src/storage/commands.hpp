@@ -104,9 +104,9 @@ struct MergeAnswer {
   /// The joined state, where the other replicas should get it (storage/replaced_writes.hpp): a stray was looked for and
   /// may be there, or one was dropped. No dot tells them of a drop.
   std::optional<Merge> to_show{};
-  bool row_lost{};      ///< the sender has lost the row (causal/lost_row.hpp); `to_show` is ours, unchanged
-  bool row_restored{};  ///< we had lost it
-  bool sole{};          ///< the object had one sibling, which is now the only one of the row
+  bool row_lost{};            ///< the sender has lost the row (causal/lost_row.hpp); `to_show` is ours, unchanged
+  bool row_restored{};        ///< we had lost it
+  bool sole{};                ///< the object had one sibling, which is now the only one of the row
   bool confirms_deadlines{};  ///< this replica is complete, and has no touch that the sender lacks
   Bytes item{};               ///< as in PutAnswer
 };
@@ -145,8 +145,8 @@ struct Scan {
   /// rows can be joined and their visibility decided. They must never be stored.
   bool names_only{};
   format::ScanRanges ranges{};  ///< if there are any, other rows are not read, and chunks only as with `names_only`
-  bool summary{};             ///< returns ScanAnswer::summary instead of rows
-  bool clients_only{};        ///< skips the reserved bucket
+  bool summary{};               ///< returns ScanAnswer::summary instead of rows
+  bool clients_only{};          ///< skips the reserved bucket
   /// The digests of rows that the reader has from another replica (known_rows.hpp). Matching rows are confirmed instead
   /// of returned, and do not count towards the bounds.
   std::vector<std::uint64_t> known{};
@@ -169,8 +169,9 @@ struct ScanAnswer {
   Bytes summary{};          ///< an encoded format::PartitionSummary; empty while the Merkle tree is incomplete
   /// Ascending positions in Scan::known: this replica has those rows with the same siblings.
   std::vector<std::uint32_t> confirmed{};
-  causal::Seen seen{};  ///< of the partition, abbreviated, if ItemScan::reports_seen()
-  bool lacks_deletes{};  ///< items may have been deleted since ItemScan::changed_since that it cannot name
+  causal::Seen seen{};     ///< of the partition, abbreviated, if ItemScan::reports_seen()
+  bool lacks_deletes{};    ///< items may have been deleted since ItemScan::changed_since that it cannot name
+  causal::Dot issued{};    ///< with a summary: the last dot of the replica's present actor, if it has one
   bool holds_unsettled{};  ///< it has received all of WatchPass::unsettled, or the writes that have replaced them
   Boxed<format::ItemPage> packed{};  ///< in place of `rows`, see ItemScan::packs; their context is that of `absent`
 };
@@ -290,6 +291,7 @@ struct CheckActors {
 };
 struct CheckActorsAnswer {
   std::vector<PartitionId> ahead;
+  bool has_had_readers{};  ///< a watch or the feed has searched this shard since it was opened
 };
 
 /// Our own actors, one claim for each partition that has one.

@@ -321,6 +321,7 @@ class Shard {
   Verification verification_;
   std::uint64_t hints_max_;
   bool is_on_reserve_{};
+  bool has_had_readers_{};  ///< as in CheckActorsAnswer
   std::size_t tree_rows_;
   std::map<NodeId, std::uint64_t> hints_;  ///< how many for whom; those that have none are not here
   std::uint64_t hints_total_{};

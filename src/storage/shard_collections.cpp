@@ -17,6 +17,7 @@ constexpr std::uint64_t late_write_shares = 16;
 }  // namespace
 
 Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen& position, ScanAnswer answer) {
+  has_had_readers_ = true;
   const ring::ItemRange& range = scan.items->range;
   const ChangeTracker::Partition partition = tracked(scan.partition);
   const causal::Seen& seen = partition.seen;

@@ -33,14 +33,14 @@ WriteMemory Shard::memory_of(PartitionId partition, const ring::Key& key, std::u
   if (write_id == 0) return {};
   const Slot& slot = this->slot(partition);
   const std::uint64_t since = std::max(slot.gained_ms, replaced_.complete_since_ms(slot.life, key, write_id));
-  WriteMemory memory{
-      .replaced = replaced_.contains(slot.life, key, write_id) || causal::has_retry_record(stored, write_id) ||
-                  causal::is_named_as_replaced(stored, write_id),
-      .remembered_ms = replaced_.now_ms() - since,
-      .reaped_ms = changes_.reaped_ms(),
-      .received_ms = replaced_.now_ms() - since,
-      .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms()),
-      .found_nothing = replaced_.spilled().has_found_nothing(key, write_id)};
+  WriteMemory memory{.replaced = replaced_.contains(slot.life, key, write_id) ||
+                                 causal::has_retry_record(stored, write_id) ||
+                                 causal::is_named_as_replaced(stored, write_id),
+                     .remembered_ms = replaced_.now_ms() - since,
+                     .reaped_ms = changes_.reaped_ms(),
+                     .received_ms = replaced_.now_ms() - since,
+                     .unreceived = slot.unreceived.covered_by(stored.context, slot.state.seen(), replaced_.now_ms()),
+                     .found_nothing = replaced_.spilled().has_found_nothing(key, write_id)};
   // A link brings only the last of a key's writes. The others were made at another site, and are no attempts of ours.
   std::erase_if(memory.unreceived, [&](const UnreceivedActor& one) {
     const auto has_issued = [&](ClusterId site) { return causal::is_of_site(one.actor, site); };
@@ -78,7 +78,7 @@ Shard::Outcome<Answer> Shard::execute(const GetDigest& get) {
 }
 
 Shard::Outcome<Answer> Shard::execute(const CheckActors& check) {
-  CheckActorsAnswer answer;
+  CheckActorsAnswer answer{.ahead = {}, .has_had_readers = has_had_readers_};
   for (const auto& [partition, actor, counter] : check.claims) {
     const auto payloads = payload_dots_.find(partition);
     const bool in_payload = payloads != payload_dots_.end() && payloads->second[actor] > counter;

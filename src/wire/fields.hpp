@@ -104,7 +104,8 @@ auto fields(Of<Row> auto& m) { return std::tie(m.key, m.object); }
 constexpr MessageKind kind(Type<ScanReply>) { return {7, "scan_reply"}; }
 auto fields(Of<ScanReply> auto& m) {
   return list(m.request, m.error, m.rows, m.complete_to, since(5, m.absent), since(5, m.verified), since(5, m.summary),
-              since(5, m.confirmed), since(5, m.seen), since(6, m.lacks_deletes), since(6, m.holds_unsettled));
+              since(5, m.confirmed), since(5, m.seen), since(6, m.lacks_deletes), since(6, m.holds_unsettled),
+              since(7, m.actor), since(7, m.counter));
 }
 constexpr MessageKind kind(Type<ItemsChanged>) { return {67, "items_changed", 5}; }
 auto fields(Of<ItemsChanged> auto& m) { return list(m.collection, since(6, m.range)); }
@@ -131,7 +132,7 @@ constexpr MessageKind kind(Type<ActorCheck>) { return {8, "actor_check"}; }
 auto fields(Of<ActorCheck> auto& m) { return list(m.request, m.claims, since(6, m.serving)); }
 constexpr MessageKind kind(Type<ActorCheckReply>) { return {9, "actor_check_reply"}; }
 auto fields(Of<ActorCheckReply> auto& m) {
-  return list(m.request, m.error, m.ahead, since(3, m.acknowledged), since(6, m.vouches));
+  return list(m.request, m.error, m.ahead, since(3, m.acknowledged), since(6, m.vouches), since(7, m.knows_readers));
 }
 constexpr MessageKind kind(Type<RingFetch>) { return {10, "ring_fetch"}; }
 auto fields(Of<RingFetch> auto& m) { return list(since(7, m.with_chain)); }
@@ -231,7 +232,8 @@ auto fields(Of<RepairSummary> auto& m) { return std::tie(m.pairs, m.verified, m.
 auto fields(Of<ClusterEvent> auto& m) { return std::tie(m.time_ms, m.id, m.text); }
 auto fields(Of<LinkReport> auto& m) {
   return list(m.name, m.consumer, m.partitions, m.lag_ms, m.lag_bytes, m.catching_up, m.resyncing, m.problem, m.refused,
-              m.differing_buckets, since(7, m.key), since(7, m.silent_ms), since(7, m.skew_ms), since(7, m.has_discarded));
+              m.differing_buckets, since(7, m.key), since(7, m.silent_ms), since(7, m.skew_ms),
+              since(7, m.has_discarded));
 }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,

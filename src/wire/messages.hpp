@@ -51,8 +51,8 @@ struct ReadReply {
   RequestId request;
   std::optional<Error> error;
   std::uint64_t digest{};
-  Bytes object;     ///< filled and encoded when asked in full, else empty
-  bool verified{};  ///< as in storage::GetAnswer
+  Bytes object;           ///< filled and encoded when asked in full, else empty
+  bool verified{};        ///< as in storage::GetAnswer
   bool write_replaced{};  ///< these five as in storage::WriteMemory
   std::optional<std::uint64_t> remembered_ms{};
   std::uint64_t reaped_ms{};
@@ -142,7 +142,7 @@ struct ScanRequest {
   std::uint32_t rows_max{};
   std::uint32_t bytes_max{};
   Duration ttl{};
-  Token first{};  ///< without `after`, smaller tokens are skipped
+  Token first{};      ///< without `after`, smaller tokens are skipped
   bool names_only{};  ///< an older replica sends the values all the same
   Bytes ranges{};     ///< encoded format::ScanRanges; an older replica sends the other rows too
   bool summary{};     ///< as in storage::Scan; an older replica sends none
@@ -151,8 +151,8 @@ struct ScanRequest {
   bool clients_only{};
   Token last{UINT64_MAX};
   std::vector<std::uint64_t> known{};
-  Bytes items{};  ///< an encoded storage::ItemScan. One for changes subscribes the sender to an ItemsChanged
-  Bytes pass{};   ///< its encoded storage::WatchPass
+  Bytes items{};       ///< an encoded storage::ItemScan. One for changes subscribes the sender to an ItemsChanged
+  Bytes pass{};        ///< its encoded storage::WatchPass
   bool collections{};  ///< as in storage::Scan; `epoch` is then the ring's
   friend bool operator==(const ScanRequest&, const ScanRequest&) = default;
 };
@@ -161,13 +161,15 @@ struct ScanReply {
   std::optional<Error> error;
   std::vector<Row> rows;
   Bytes complete_to;
-  Bytes absent{};  ///< storage::ScanAnswer::absent, encoded
+  Bytes absent{};   ///< storage::ScanAnswer::absent, encoded
   bool verified{};  ///< as in GetReply
   Bytes summary{};
   std::vector<std::uint32_t> confirmed{};
   Bytes seen{};  ///< encoded; empty: no dots
   bool lacks_deletes{};
   bool holds_unsettled{};
+  ActorId actor{};  ///< these two are storage::ScanAnswer::issued
+  std::uint64_t counter{};
   friend bool operator==(const ScanReply&, const ScanReply&) = default;
 };
 /// An item of the collection has been written since the receiver's last scan for changes.
@@ -252,6 +254,7 @@ struct ActorCheckReply {
   std::vector<PartitionId> ahead;                   ///< where the replier has seen more than the claim
   std::optional<ActorCheck::Claim> acknowledged{};  ///< the last write that the asker has acknowledged to the replier
   bool vouches{};                                   ///< the replier has been running since the asker was serving
+  bool knows_readers{};  ///< it knows of a watch or a reader of the feed, which may have dots that no peer has
   friend bool operator==(const ActorCheckReply&, const ActorCheckReply&) = default;
 };
 
@@ -348,8 +351,8 @@ struct Reach {
   std::string limitation{};  ///< why the sender cannot take part in every quorum, such as "is stopping"
   Epoch epoch{};
   std::optional<Settings> settings{};
-  std::uint64_t survey{};  ///< numbers a question; the reply repeats it
-  bool ring_pending{};     ///< the sender is proposing a next ring, or has accepted one
+  std::uint64_t survey{};              ///< numbers a question; the reply repeats it
+  bool ring_pending{};                 ///< the sender is proposing a next ring, or has accepted one
   std::vector<TokenUse> token_uses{};  ///< only in the reply to a survey
   std::uint64_t events_digest{};       ///< of the sender's health::EventLog
   std::vector<ClusterEvent> events{};  ///< that log, unless the receiver is known to have the same

@@ -4,7 +4,6 @@
 #include "format/discarded_writes.hpp"
 #include "homes_scene.hpp"
 #include "sim/workloads/http_client.hpp"
-#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -284,7 +283,7 @@ TEST_CASE_FIXTURE(Switchover, "no delete is listed for a key that the site never
   succeeded(promote(0, {.from = name_at(0, 1), .force = true}));
   run_for(30s);
   REQUIRE(read(1, key("uncrossed")).found());
-  check_known_fault("the discarded writes name a delete that nobody made", !discarded(1).contains("uncrossed"));
+  CHECK(discarded(1) == "");
 }
 
 TEST_CASE("and so are all three, although the home has moved on to a third site") {

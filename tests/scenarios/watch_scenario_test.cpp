@@ -2,7 +2,6 @@
 
 #include "causal/codec.hpp"
 #include "histories/expiry_scene.hpp"
-#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -212,7 +211,7 @@ TEST_CASE("watches: a lost write leaves the copy although its dot is issued agai
           port::PutRequest{.key = put.key, .tombstone = true, .context = context, .w = one_replica});
     };
   }
-  SUBCASE("more of them than a position can name") { lost = 50; }
+  SUBCASE("many of them") { lost = 50; }
   scene.check_copy();
 
   scene.lose_writes_unnoticed([&] {
@@ -221,7 +220,7 @@ TEST_CASE("watches: a lost write leaves the copy although its dot is issued agai
     const std::size_t delivered = scene.delivered;
     scene.check_copy();
     CHECK(scene.delivered == delivered);
-    CHECK(scene.position.size() < 400);
+    CHECK(scene.position.size() < 100);
   });
   write_again();
   scene.check_copy();
@@ -239,10 +238,57 @@ TEST_CASE("watches: a write that has the dot of a lost one is delivered, althoug
   });
   scene.append(1);
   scene.ask<port::PutReply>(put);
-  scene.world.run_for(1s);
-  REQUIRE(scene.ask<port::ScanReply>(port::QueryRequest{scene.range}).items.size() == 4);
-  for (int polls = 0; !scene.poll(); ++polls) REQUIRE(polls < 20);
-  check_known_fault("a watch misses a write whose dot an unnoticed rollback has reissued", scene.copy.size() == 4);
+  scene.check_copy();
+  CHECK(scene.copy.size() == 4);
+}
+
+TEST_CASE("watches: a position expires after an unannounced rollback, whatever is written before it is used") {
+  for (const std::size_t hosts : {1, 3}) {
+    WatchScene scene(hosts);
+    scene.append(2);
+    std::vector<DirectoryCopy> snapshots;
+    for (HostIndex host = 0; host < hosts; ++host) scene.world.host(host).ask_to_stop();
+    scene.world.run_for(20s);
+    for (HostIndex host = 0; host < hosts; ++host) snapshots.push_back(scene.world.host(host).disk().copy());
+    scene.world.start_all();
+    REQUIRE(scene.all_well(90s));
+    scene.append(3);
+    scene.check_copy();
+    for (HostIndex host = 0; host < hosts; ++host) {
+      scene.world.host(host).kill();
+      scene.world.host(host).disk().restore(snapshots[host]);
+    }
+    scene.world.start_all();
+    REQUIRE(scene.all_well(90s));
+    scene.append(5);
+    scene.check_copy();
+    CHECK(scene.restarts.contains("rollback"));
+  }
+}
+
+TEST_CASE("watches: so does it after a crash that only one node has, while its peers go on or restart") {
+  for (const bool peers_restart : {false, true}) {
+    WatchScene scene;
+    scene.append(2);
+    scene.world.run_for(10s);
+    Host& host = scene.world.host(0);
+    const auto snapshot = host.disk().copy();
+    scene.keep_writes_on_first_node();
+    scene.append(1);
+    scene.check_copy();
+    for (const HostIndex peer : peers_restart ? std::vector<HostIndex>{1, 2} : std::vector<HostIndex>()) {
+      scene.world.host(peer).kill();
+      scene.world.host(peer).start();
+      scene.world.run_for(2s);
+    }
+    host.kill();
+    for (const HostIndex peer : {1, 2}) scene.world.host(peer).misses = {};
+    host.disk().restore(snapshot);
+    host.start();
+    REQUIRE(scene.all_well(90s));
+    scene.append(2);
+    scene.check_copy();
+  }
 }
 
 TEST_CASE("watches: a write that only one replica had does not expire the position unless it is lost") {

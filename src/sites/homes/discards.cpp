@@ -27,8 +27,8 @@ std::optional<std::uint64_t> last_write_in(BytesView receipts) {
 /// Returns whether the copy's version dates from when this site was the home. Its receipts may not show that, because
 /// each site on its way adds one. Versions that follow a failover are a whole lead higher.
 bool is_from_own_term(const wire::AtomicOperation& copy, const ring::BucketFailovers& failovers) {
-  const std::uint64_t bound_ms = failovers.held_ms + failovers.lead_ms + ring::lead_per_failover_ms / 2;
-  return failovers.held_ms != 0 && copy.version_min < wire::atomic_version_at(bound_ms);
+  const std::uint64_t bound_ms = failovers.version_ms + ring::lead_per_failover_ms / 2;
+  return failovers.version_ms != 0 && copy.version_min < wire::atomic_version_at(bound_ms);
 }
 
 /// `own` is unset if the key is absent here. A write near the bounds may have crossed, and is kept all the same.
@@ -82,7 +82,7 @@ void keep_if_deleted_late(Runner& runner, const ring::Key& key, const ring::Buck
   const port::StatesRequest request{.keys = {key}, .replicas = {}, .bytes_max = 4096, .receipts = true};
   runner.request<port::StatesReply>(request, [=, &runner](const Result<port::StatesReply>& read) {
     if (!read) return then(std::unexpected(read.error()));
-    if (read->rows.empty() || read->rows.front().dots.empty()) return then(false);
+    if (read->dots.empty()) return then(false);
     const std::uint64_t deleted_ms = last_write_in(read->states.front().receipts).value_or(0);
     // The sweep takes the receipts, and leaves a tombstone that stays until the other site has confirmed it.
     const bool is_late = deleted_ms == 0
