@@ -76,6 +76,7 @@ test('saving a failure', python, args: [files('saving_test.py'), kvsim], suite: 
 # Failures that `kvsim --save` has recorded, with their modules.
 foreach name, module : {
   'atomic-rows-under-two-rings': 'sim',
+  'comparison-before-catching-up': 'sites',
   'copy-newer-than-its-saved-position': 'sites',
   'restored-node-unknown-to-a-new-member': 'membership',
 }

@@ -45,9 +45,10 @@ std::vector<wire::Copied> Copier::progress() {
   std::vector<wire::Copied> copied;
   for (const auto& [id, partition] : partitions_) {
     if (!partition->position) continue;
-    const auto& [passed, epoch] = partition->last_pass;
+    const Progress& passed = partition->last_pass.progress;
     const std::uint64_t age_ms = passed.time_ms != 0 ? (runner_.now() - passed.requested) / 1ms + 1 : 0;
-    copied.push_back({id, partition->position->time_ms, epoch, partition->position->version_max, age_ms, skew_ms_});
+    copied.push_back({id, partition->position->time_ms, partition->last_pass.epoch, partition->position->version_max,
+                      age_ms, skew_ms_});
   }
   return copied;
 }
@@ -227,7 +228,7 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   if (!page.position.empty()) next.local = std::move(page.position);
   if (page.first_pass) next.compared_to = page.reached;
   next.version_max = std::max(next.version_max, reply.version_max);
-  const Pass reached{{reply.time_ms, context->requested}, reply.epoch};
+  const Pass reached{{reply.time_ms, context->requested}, reply.epoch, reply.running_since_ms};
   // Under load every reply may be behind. A pass still has all writes from before its first page.
   Pass pass = page.behind ? partition->pass.value_or(reached) : reached;
   pass.epoch = std::min(pass.epoch, reached.epoch);
@@ -235,8 +236,13 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
   const bool ends_comparison = ends_pass && page.first_pass;
   // The home notices a rollback by the dots of the position, but not the loss of copies that are newer than those. A
   // position that is still valid first catches up, so that the comparison finds no ordinary deletes.
-  const bool may_be_lost = partition->behind_since_ms && reply.running_since_ms > *partition->behind_since_ms;
-  const bool starts_comparison = may_be_lost && ends_pass && !page.first_pass;
+  // That takes a whole pass since the home's restart.
+  const auto follows_restart = [&](const Pass& one) {
+    return partition->behind_since_ms && one.running_since_ms > *partition->behind_since_ms;
+  };
+  const bool may_be_lost = follows_restart(reached);
+  const bool owes_comparison = may_be_lost && !page.first_pass;
+  const bool starts_comparison = owes_comparison && ends_pass && follows_restart(pass);
   if (starts_comparison || (may_be_lost && page.first_pass && next.time_ms == 0))
     next.loss = std::max(next.loss, HomeLoss::possible);
   const std::uint64_t copied_ms =
@@ -259,8 +265,9 @@ void Copier::apply(const PartitionPtr& partition, wire::PartitionChanges page, c
     partition->position = next;
     partition->position->missed_replica |= written->missed_replica;
     partition->pass = ends_pass ? std::nullopt : std::optional(pass);
-    if (ends_pass && !starts_comparison) partition->last_pass = pass;
-    if (ends_pass && pass.progress.time_ms != 0) partition->behind_since_ms.reset();
+    if (ends_pass && !owes_comparison) partition->last_pass = pass;
+    const bool needs_another_pass = owes_comparison && !starts_comparison;
+    if (ends_pass && pass.progress.time_ms != 0 && !needs_another_pass) partition->behind_since_ms.reset();
     partition->is_unsaved |= is_worth_saving;
     partition->failures = 0;
     if (ends_comparison) {

@@ -44,7 +44,8 @@ class Copier : public std::enable_shared_from_this<Copier> {
   /// What a pass of the feed proves once it has ended.
   struct Pass {
     Progress progress;
-    Epoch epoch;  ///< as in wire::Copied
+    Epoch epoch;                       ///< as in wire::Copied
+    std::uint64_t running_since_ms{};  ///< of the home, at the first page
   };
 
   /// A partition that starts over gets a new object, so that work under way cannot advance it.
