@@ -32,9 +32,12 @@ struct StoredPage {
 };
 struct StoredSummaries {
   std::vector<std::string> summaries;
-  std::string clock{};  ///< as in StoredPage
+  std::string clock{};   ///< as in StoredPage
+  std::string common{};  ///< the writes that each replica had seen
+  std::string issued{};  ///< the last write that each had issued
 
-  using Bindings = BoundMembers<&StoredSummaries::summaries, &StoredSummaries::clock>;
+  using Bindings = BoundMembers<&StoredSummaries::summaries, &StoredSummaries::clock, &StoredSummaries::common,
+                                &StoredSummaries::issued>;
 };
 struct StoredState {
   std::vector<std::string> states;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <utility>
 
 #include "backup/core/cluster.hpp"
@@ -16,6 +17,15 @@ class ClientCluster final : public Cluster {
 
   void summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) override {
     backup_.read_summaries(partition, scan_options(), std::move(then));
+  }
+  void probe(std::uint32_t partition, api::Callback<api::StoredSummaries> then) override {
+    // After a failure, the other partitions do not wait for that replica again.
+    const api::ReadOptions options{.r = probe_has_failed_ ? api::Level() : api::Level::all(), .timeout = 1s};
+    backup_.read_summaries(partition, options,
+                           [this, then = std::move(then)](api::Result<api::StoredSummaries> read) mutable {
+                             if (!read) probe_has_failed_ = true;
+                             then(std::move(read));
+                           });
   }
   void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
             api::Callback<api::StoredPage> then) override {
@@ -50,6 +60,7 @@ class ClientCluster final : public Cluster {
 
   const Environment& environment_;
   api::Backup backup_;
+  std::atomic<bool> probe_has_failed_{};
 };
 
 }  // namespace starling::backup

@@ -221,6 +221,7 @@ class KeyWriter {
   std::function<void(api::Result<Fate>)> recorded(const Completion& done, const SavedKey& saved) {
     auto count = counted(done, ring::classify(saved.key));
     if (history_ == nullptr) return count;
+    history_->add_context(saved.key, saved.state.context);
     return [this, count, key = saved.key, dots = causal::live_dots(saved.state)](const api::Result<Fate>& fate) {
       if (const std::lock_guard lock(counting_); fate) history_->add_key(key, dots, *fate);
       count(fate);

@@ -85,4 +85,11 @@ void VersionVector::drop_covered_by(const VersionVector& other) {
   });
 }
 
+VersionVector meet(const VersionVector& a, const VersionVector& b) {
+  VersionVector both;
+  for (const Dot last : a.entries())
+    if (const std::uint64_t n = std::min(last.n, b[last.actor]); n > 0) both.advance({last.actor, n});
+  return both;
+}
+
 }  // namespace starling::causal

@@ -69,4 +69,7 @@ class VersionVector {
   BaselinePtr baseline_;
 };
 
+/// Returns the dots that both cover.
+VersionVector meet(const VersionVector& a, const VersionVector& b);
+
 }  // namespace starling::causal

@@ -73,6 +73,7 @@ Result<storage::ScanAnswer> decode_page(const wire::ScanReply& reply, const caus
   page.seen = *std::move(seen);
   page.lacks_deletes = reply.lacks_deletes;
   page.holds_unsettled = reply.holds_unsettled;
+  page.issued = {reply.actor, reply.counter};
   if (reply.complete_to.empty()) return page;
   auto complete_to = ring::Key::from_bytes(reply.complete_to);
   if (!complete_to) return std::unexpected(std::move(complete_to.error()));

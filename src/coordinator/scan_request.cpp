@@ -98,12 +98,17 @@ void ScanRequest::read_ahead(Step& step) {
 
 Progress ScanRequest::on_pages(std::vector<storage::ScanAnswer> pages, Step& step) {
   if (summary_) {
-    causal::VersionVector clock;
+    causal::VersionVector clock, common = pages.front().absent.context, issued;
     for (storage::ScanAnswer& page : pages) {
       copied_.summaries.push_back(std::move(page.summary));
       clock.join(page.absent.context);
+      common = causal::meet(common, page.absent.context);
+      if (page.issued.actor && page.issued.n > 0 && page.absent.context.covers(page.issued))
+        issued.advance(page.issued);
     }
     copied_.clock = causal::encode(clock);
+    copied_.common = causal::encode(common);
+    copied_.issued = causal::encode(issued);
     at_end_ = true;
     return finish(step);
   }

@@ -85,6 +85,8 @@ struct BackupReply {
   bool compressed{};                  ///< the scan accepts compressed values, and the cluster writes them
   bool baselines{};                   ///< the cluster has that feature
   Bytes clock{};                      ///< a version vector of the dots that the replicas read had seen
+  Bytes common{};                     ///< with summaries: one of those that each of them had seen
+  Bytes issued{};                     ///< likewise: the last dot that each had issued
 };
 
 }  // namespace starling::port

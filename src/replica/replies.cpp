@@ -68,6 +68,8 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   reply.verified = page.verified;
   reply.lacks_deletes = page.lacks_deletes;
   reply.holds_unsettled = page.holds_unsettled;
+  reply.actor = page.issued.actor;
+  reply.counter = page.issued.n;
   reply.summary = std::move(page.summary);
   reply.confirmed = std::move(page.confirmed);
   if (!page.seen.actors().empty()) reply.seen = causal::encode_compact(page.seen);

@@ -176,6 +176,8 @@ Shard::Outcome<Answer> Shard::execute(const Scan& scan) {
   ScanAnswer answer{.absent = causal::fill({}, seen), .verified = verification_.stamp(scan.partition) == 0};
   if (scan.summary) {
     answer.summary = summarize(scan.partition);
+    const causal::PartitionState& state = slot(scan.partition).state;
+    if (state.actor()) answer.issued = {*state.actor(), state.counter()};
     return answer;
   }
   if (scan.items && scan.items->reports_seen()) {

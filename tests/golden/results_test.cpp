@@ -274,7 +274,8 @@ void record_transfers(Recorder& record) {
   record("backup.get/bare", port::BackupReply{}, as<api::StoredState>);
   record("backup.get/full", rows, as<api::StoredState>);
   record("backup.summary/full", rows, as<api::StoredSummaries, results::Summaries>);
-  record("backup.summary/clock", port::BackupReply{.clock = "clock"}, as<api::StoredSummaries, results::Summaries>);
+  record("backup.summary/clock", port::BackupReply{.clock = "clock", .common = "common", .issued = "issued"},
+         as<api::StoredSummaries, results::Summaries>);
   record("backup.read/clock", port::BackupReply{.clock = "clock"}, as<api::StoredPage>);
   record("backup.close/bare", port::BackupReply{});
   record("backup.finished/bare", port::BackupReply{});

@@ -1,8 +1,8 @@
 // A cluster frees the keys that were restored into it, and loses no write of a later backup for that.
 #include <doctest/doctest.h>
 
+#include "causal/codec.hpp"
 #include "histories/restore_scene.hpp"
-#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -30,10 +30,7 @@ TEST_CASE("restores: of a backup under load, only the keys written meanwhile wai
   const auto full = scene.back_up({}, [&] { scene.set(RestoreScene::source, changed++, "meanwhile"); });
   REQUIRE(changed > 3);
   REQUIRE(scene.restore(full));
-  SUBCASE("without it") {
-    check_known_fault("a restore frees few keys of a backup that was taken under load",
-                      scene.rows_left_after_deleting(restored_keys) <= changed);
-  }
+  SUBCASE("without it") { CHECK(scene.rows_left_after_deleting(restored_keys) <= changed); }
   SUBCASE("with an increment") {
     REQUIRE(scene.restore(scene.back_up(full)));
     CHECK(scene.demand_equal_sites(restored_keys).empty());
@@ -44,6 +41,37 @@ TEST_CASE("restores: of a backup under load, only the keys written meanwhile wai
     scene.wait_all();
     CHECK(scene.demand_equal_sites(restored_keys).empty());
   }
+}
+
+TEST_CASE("restores: a context keeps a replaced write that the replicas receive only during the backup") {
+  RestoreScene scene;
+  scene.fill(restored_keys);
+  World& source = scene.world(RestoreScene::source);
+  // The last key of the backup gets a value that only its issuer has, and then a successor.
+  ring::Key last = RestoreScene::numbered(0);
+  for (std::size_t key = 0; key < restored_keys; ++key) last = std::max(last, RestoreScene::numbered(key));
+  for (const HostIndex host : {0, 1})
+    source.host(host).misses = [](const wire::Message& message) {
+      const auto* merge = std::get_if<wire::MergeRequest>(&message);
+      return merge != nullptr && merge->object.contains("replaced");
+    };
+  source.ask(2, port::PutRequest{.key = last, .value = "replaced", .w = {QuorumLevel::Kind::one}});
+  const auto late = std::get<storage::GetAnswer>(source.host(2).disk().look(storage::Get{{}, last}).value()).object;
+  const auto read = source.ask(2, port::GetRequest{.key = last, .r = {QuorumLevel::Kind::one}});
+  source.ask(0,
+             port::PutRequest{.key = last, .value = "new", .context = std::get<port::GetReply>(read.value()).context});
+
+  const auto saved = scene.back_up({}, [&] {
+    for (const HostIndex host : {0, 1})
+      source.host(host).disk().submit({}, storage::Merge{{}, last, causal::encode(late)});
+    scene.set(RestoreScene::source, restored_keys, "load");
+  });
+  const auto& keys = saved.front()->keys;
+  const auto row = std::ranges::find(keys, last.bytes, &backup::SavedKey::key);
+  REQUIRE(row != keys.end());
+  REQUIRE(backup::visible_values(late) == std::vector<Bytes>{"replaced", "second"});
+  REQUIRE(backup::visible_values(row->state) == std::vector<Bytes>{"new"});
+  CHECK(backup::visible_values(causal::join(row->state, late)) == std::vector<Bytes>{"new"});
 }
 
 TEST_CASE("restores: the operator can close what a restore has left open") {

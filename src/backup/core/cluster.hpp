@@ -19,6 +19,8 @@ class Cluster {
   virtual ~Cluster() = default;
 
   virtual void summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) = 0;
+  /// Summarizes at all replicas, and fails soon if one does not answer.
+  virtual void probe(std::uint32_t partition, api::Callback<api::StoredSummaries> then) = 0;
   /// Is Backup::read_ranges(), or without ranges Backup::read().
   virtual void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
                     api::Callback<api::StoredPage> then) = 0;

@@ -18,8 +18,16 @@ void RestoredHistory::add_clock(std::uint32_t saved_partition, causal::VersionVe
   clocks_[saved_partition] = std::move(clock);
 }
 
+std::uint32_t RestoredHistory::partition_of(BytesView key) const {
+  return ring::partition_of(ring::token_of(key), partitions_).value;
+}
+
+void RestoredHistory::add_context(BytesView key, const causal::VersionVector& context) {
+  contexts_[partition_of(key)].join(context);
+}
+
 void RestoredHistory::add_key(BytesView key, const std::vector<causal::Dot>& values, Fate fate) {
-  causal::Seen& dots = values_[ring::partition_of(ring::token_of(key), partitions_).value];
+  causal::Seen& dots = values_[partition_of(key)];
   // Some modes do not join an expired value. The cluster would delete it anyway.
   if (fate == Fate::expired || fate == Fate::removed || fate == Fate::none) return;
   for (const causal::Dot dot : values) dots.add(dot);
@@ -42,7 +50,7 @@ std::optional<RestoredPartition> RestoredHistory::take(std::uint32_t partition) 
   }
   RestoredPartition restored{.clock = {}, .values = std::move(values.mapped())};
   for (const auto [actor, n] : lowest) restored.clock.advance({actor, n});
-  leaves_gaps_ |= !restored.clock.covers(restored.values.maxima());
+  leaves_gaps_ |= !restored.clock.covers(contexts_[partition]);
   return restored;
 }
 

@@ -27,6 +27,8 @@ class RestoredHistory {
       : saved_partitions_(saved_partitions), partitions_(partitions), is_whole_(is_whole) {}
 
   void add_clock(std::uint32_t saved_partition, causal::VersionVector clock);
+  /// Notes the context of a saved state.
+  void add_context(BytesView key, const causal::VersionVector& context);
   /// `values`: the live dots of the saved state.
   void add_key(BytesView key, const std::vector<causal::Dot>& values, Fate fate);
 
@@ -37,12 +39,15 @@ class RestoredHistory {
   bool leaves_gaps() const { return leaves_gaps_; }
 
  private:
+  std::uint32_t partition_of(BytesView key) const;
+
   std::uint32_t saved_partitions_;
   std::uint32_t partitions_;
   bool is_whole_;
   bool leaves_gaps_{};
   std::map<std::uint32_t, causal::VersionVector> clocks_;  ///< by saved partition
   std::map<std::uint32_t, causal::Seen> values_;
+  std::map<std::uint32_t, causal::VersionVector> contexts_;  ///< joined
 };
 
 /// Reads one partition of the cluster, and closes it.

@@ -18,9 +18,17 @@ constexpr std::size_t index_part_entries = 8192;
 }  // namespace
 
 void PartitionBackup::next(api::Callback<Block> then) {
+  if (!std::exchange(has_probed_, true)) {
+    cluster_.probe(partition_, [this, then = std::move(then)](const api::Result<api::StoredSummaries>& probe) mutable {
+      if (probe) clock_.on_probe(*probe);
+      next(std::move(then));
+    });
+    return;
+  }
   if (base_) {
     cluster_.summarize(partition_, [this, then = std::move(then)](api::Result<api::StoredSummaries> read) mutable {
       if (!read) return then(std::move(read).error());
+      if (clock_.is_too_early(read->clock)) return then(Block());
       clock_.on_read(read->clock);
       search_.emplace(*std::exchange(base_, std::nullopt), read->summaries);
       then(finish_partition({}));
@@ -44,6 +52,7 @@ void PartitionBackup::next(api::Callback<Block> then) {
 }
 
 PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
+  if (!page.cursor.empty() && clock_.is_too_early(page.clock)) return {};
   page_ = {{}, std::move(page.cursor)};
   rows_.clear();
   clock_.on_read(page.clock);
@@ -69,6 +78,7 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
         else if (progress.bytes < value.bytes)
           pending_.push_back(value);
       }
+      clock_.trim_context(record);
       page_.items.push_back(std::move(record));
     }
   }

@@ -40,7 +40,7 @@ class PartitionBackup {
   bool done() const { return done_; }
   /// Returns whether the partition has atomic keys, which a full backup saves separately.
   bool met_atomic_keys() const { return met_atomic_keys_; }
-  /// Sends one request and yields the next records, possibly none. After an error the call can be repeated.
+  /// Sends a request or two, and yields the next records, possibly none. After an error the call can be repeated.
   void next(api::Callback<Block> then);
 
  private:
@@ -72,6 +72,7 @@ class PartitionBackup {
   std::map<large::UploadId, Progress> progress_;
   UncompressedBuckets uncompressed_;
   PartitionClock clock_;
+  bool has_probed_{};
   bool done_{};
   bool met_atomic_keys_{};
   bool splits_index_ = base_ && base_->window().tokens != all_tokens;  ///< the partition has or had items

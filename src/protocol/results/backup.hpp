@@ -41,6 +41,8 @@ struct Summaries : Map {
           "One for each replica that was read");
     FIELD("clock", Opaque, unless_empty, "0.7.0", from.clock, to.clock,
           "The writes that the replicas had seen when they were read");
+    FIELD("common", Opaque, unless_empty, "0.7.0", from.common, to.common, "The writes that each of them had seen");
+    FIELD("issued", Opaque, unless_empty, "0.7.0", from.issued, to.issued, "The last write that each had issued");
   }
 };
 

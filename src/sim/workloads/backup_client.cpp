@@ -34,7 +34,9 @@ void convert(port::BackupReply& reply, api::StoredPage& page) {
 void convert(port::BackupReply& reply, api::StoredState& state) {
   state = {std::move(reply.items.at(0).states), reply.context};
 }
-void convert(port::BackupReply& reply, api::StoredSummaries& read) { read = {std::move(reply.summaries), reply.clock}; }
+void convert(port::BackupReply& reply, api::StoredSummaries& read) {
+  read = {std::move(reply.summaries), reply.clock, reply.common, reply.issued};
+}
 void convert(gateway::Data& data, Bytes& bytes) { bytes = std::move(data.bytes); }
 void convert(port::PutReply& reply, api::Written& written) { written.siblings = reply.siblings; }
 
@@ -53,6 +55,14 @@ void BackupClient::request(std::string_view method, gateway::Action action, api:
 
 void BackupClient::summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) {
   const port::BackupScanRequest summary{.partition = {static_cast<std::uint16_t>(partition)}, .summary = true};
+  request<port::BackupReply>("backup.summary", gateway::op::Direct{summary}, std::move(then));
+}
+
+void BackupClient::probe(std::uint32_t partition, api::Callback<api::StoredSummaries> then) {
+  const port::BackupScanRequest summary{.partition = {static_cast<std::uint16_t>(partition)},
+                                        .r = {QuorumLevel::Kind::all},
+                                        .timeout = 1s,
+                                        .summary = true};
   request<port::BackupReply>("backup.summary", gateway::op::Direct{summary}, std::move(then));
 }
 

@@ -17,6 +17,7 @@ class BackupClient final : public backup::Cluster {
   BackupClient(Submit submit, std::function<WallTime()> clock) : submit_(std::move(submit)), clock_(std::move(clock)) {}
 
   void summarize(std::uint32_t partition, api::Callback<api::StoredSummaries> then) override;
+  void probe(std::uint32_t partition, api::Callback<api::StoredSummaries> then) override;
   void scan(std::uint32_t partition, const format::ScanRanges& ranges, BytesView cursor,
             api::Callback<api::StoredPage> then) override;
   void read(const format::large::Manifest& value, api::Range range, api::Callback<Bytes> then) override;
