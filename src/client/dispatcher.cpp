@@ -128,21 +128,23 @@ void Dispatcher::attempt(std::uint32_t msgid, Call& call) {
 
 bool Dispatcher::admit(std::uint32_t msgid, Call& call, bool was_held) {
   NodeWindow& window = call.asked->window();
-  window.on_call(call.began);
-  // A write in doubt has nothing to lose by a late attempt, and goes first. Nor has a read, unless younger calls wait.
+  // A write in doubt has nothing to lose by a late attempt, and goes first. Nor has a read, but it goes last.
   const Duration timeout = call.deadline - call.began;
-  const bool may_be_late =
-      call.in_doubt || (call.effect == Effect::reads && window.is_of_last_burst(call.began, timeout));
-  const Instant latest = call.deadline - (may_be_late ? timeout / 10 : window.time_needed(timeout));
-  const bool is_late = was_held && Loop::now() >= latest;
+  const Instant latest = call.deadline - (call.in_doubt ? timeout / 10 : window.time_needed(timeout));
+  const Instant last = call.effect == Effect::reads ? call.deadline - timeout / 10 : latest;
+  const bool is_late = was_held && Loop::now() >= (window.waiting.empty() ? last : latest);
   if (!is_late && window.has_space() && (!call.is_budgeted || retries_.take(Loop::now()))) {
     window.enter();
     return call.in_window = true;
   }
   const Endpoint* node = std::exchange(call.asked, nullptr);
-  if (Loop::now() >= latest) {
+  if (Loop::now() >= last) {
     const std::string words = node->name() + " is overloaded, and this call has waited in vain for its turn";
     finish_failed(msgid, call, call.last_error.value_or(api::Error{api::ErrorCode::overloaded, {}, words, {}}));
+  } else if (is_late || (Loop::now() >= latest && !window.has_space())) {
+    call.is_held = true;
+    call.retry_at = last;
+    window.late.push_back(msgid);
   } else if (!window.has_space()) {
     call.is_held = true;
     call.retry_at = latest;
@@ -155,9 +157,11 @@ void Dispatcher::leave_window(Call& call) {
   if (!std::exchange(call.in_window, false)) return;
   NodeWindow& window = call.asked->window();
   window.leave();
-  while (!window.waiting.empty() && window.has_space() && !stopped_) {
-    const auto next = calls_.find(window.waiting.front());
-    window.waiting.pop_front();
+  while (!window.late.empty() && !calls_.contains(window.late.front())) window.late.pop_front();
+  while (!(window.waiting.empty() && window.late.empty()) && window.has_space() && !stopped_) {
+    auto& queue = window.waiting.empty() ? window.late : window.waiting;
+    const auto next = calls_.find(queue.front());
+    queue.pop_front();
     if (next == calls_.end() || !next->second->is_held) continue;
     next->second->retry_at = {};
     attempt(next->first, *next->second);
@@ -199,7 +203,8 @@ void Dispatcher::on_attempt_failed(std::uint32_t msgid, Call& call, api::Error e
   const Duration pause = pause_before_retry(error, call.attempts, random_);
   call.retry_at = Loop::now() + (call.watch_until ? watch_pause_factor * pause : pause);
   // The next attempt may wait as long in the node's queue, and then needs time for its work.
-  const Duration needed = is_overloaded && !call.watch_until ? 2 * (Loop::now() - call.attempt_began) : Duration();
+  Duration needed = is_overloaded && !call.watch_until ? 2 * (Loop::now() - call.attempt_began) : Duration();
+  if (call.effect == Effect::reads) needed = std::min(needed, (call.deadline - call.began) / 10);
   if (!worth_repeating(call.effect, error, asked != nullptr) || call.retry_at + needed >= call.deadline)
     return finish_failed(msgid, call, std::move(error));
   tell({.kind = api::Client::Event::Kind::repeated,

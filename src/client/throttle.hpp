@@ -36,12 +36,8 @@ class NodeWindow {
   /// Returns how much of its timeout a call must have left for an attempt.
   Duration time_needed(Duration timeout) const { return std::clamp(2 * latency_, timeout / 10, timeout / 2); }
 
-  /// Notes a call that wants to go to the node.
-  void on_call(Instant began) { newest_call_ = std::max(newest_call_, began); }
-  /// Returns whether a call is part of the latest burst. No younger call could then make better use of its place.
-  bool is_of_last_burst(Instant began, Duration timeout) const { return newest_call_ - began < timeout / 10; }
-
   std::deque<std::uint32_t> waiting;  ///< the msgids of calls that may still wait for space
+  std::deque<std::uint32_t> late;     ///< those of reads that get a place only if no other call wants it
 
  private:
   static constexpr double limit_min = 8;
@@ -53,7 +49,6 @@ class NodeWindow {
   double limit_ = limit_initial;
   Duration latency_{};  ///< a decaying maximum
   Instant lowered_;
-  Instant newest_call_;
 };
 
 /// Bounds the retries that fail, like gRPC's retry throttling: to a burst of 100, then ten a second and a tenth of the

@@ -34,13 +34,13 @@ class Call:
         return self.started + self.timeout
 
     def latest_start(self, node: Node) -> float:
-        """Returns when the call stops waiting for the node.
+        """Returns when the call loses its place in the queue. A write in doubt loses nothing by a late attempt."""
+        return self.deadline - (self.timeout / 10 if self.in_doubt else node.window.time_needed(self.timeout))
 
-        A write in doubt loses nothing by a late attempt. Nor does a read, unless younger calls wait.
-        """
-        is_read = self.request.retry is Retry.ALWAYS
-        may_be_late = self.in_doubt or (is_read and node.window.is_of_last_burst(self.started, self.timeout))
-        return self.deadline - (self.timeout / 10 if may_be_late else node.window.time_needed(self.timeout))
+    @property
+    def is_read(self) -> bool:
+        """Whether a late attempt is harmless, because it cannot leave anything in doubt."""
+        return self.request.retry is Retry.ALWAYS
 
     @property
     def is_budgeted(self) -> bool:

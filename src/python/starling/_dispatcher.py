@@ -184,17 +184,21 @@ class Dispatcher:
 
     def _admit(self, msgid: int, call: Call, node: Node, now: float) -> bool:
         """Returns whether the call may go to the node now. Otherwise the call waits, or has ended."""
-        node.window.on_call(call.started)
-        is_late = call.is_held and now >= call.latest_start(node)
-        window, call.is_held = node.window, False
+        window, latest = node.window, call.latest_start(node)
+        last = call.deadline - call.timeout / 10 if call.is_read else latest
+        is_late = call.is_held and now >= (latest if window.waiting else last)
+        call.is_held = False
         if not is_late and window.has_space and (not call.is_budgeted or self._retries.take(now)):
             window.in_flight.add(msgid)
             return True
-        if now >= call.latest_start(node):
+        if now >= last:
             words = f"{node} is overloaded, and this call has waited in vain for its turn"
             self._calls.pop(msgid).finish(now, error=call.error or Refused("OVERLOADED", words))
+        elif is_late or (now >= latest and not window.has_space):
+            call.is_held, call.retry_at = True, last
+            window.late.append(msgid)
         elif not window.has_space:
-            call.is_held, call.retry_at = True, call.latest_start(node)
+            call.is_held, call.retry_at = True, latest
             window.waiting.insert(0 if call.in_doubt or call.request.renews_lease else len(window.waiting), msgid)
         return False
 
@@ -202,8 +206,10 @@ class Dispatcher:
         """Gives the place of an attempt that has ended to the calls that wait."""
         window = node.window
         window.in_flight.discard(msgid)
-        while window.waiting and window.has_space:
-            call = self._calls.get(waiting := window.waiting.popleft())
+        while window.late and window.late[0] not in self._calls:
+            window.late.popleft()
+        while (window.waiting or window.late) and window.has_space:
+            call = self._calls.get(waiting := (window.waiting or window.late).popleft())
             if call and call.is_held:
                 call.retry_at = now
                 self._advance(waiting, call, now)
@@ -258,6 +264,8 @@ class Dispatcher:
             call.node.window.on_overloaded(call.attempt_started, now)
             call.node.last_progress = now  # it has yet to read the calls behind this one
             needed = 2 * (now - call.attempt_started)  # for as long a wait at the node, and then for the work
+            if call.is_read:
+                needed = min(needed, call.timeout / 10)
         self._leave_window(msgid, call.node, now)
         call.tried.append(call.node)
         if call.request.is_scan:

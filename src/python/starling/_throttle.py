@@ -20,10 +20,10 @@ class NodeWindow:
     def __init__(self) -> None:
         self.in_flight: Set[int] = set()  # msgids
         self.waiting: Deque[int] = deque()  # those of calls that may still wait for space
+        self.late: Deque[int] = deque()  # those of reads that get a place only if no other call wants it
         self._limit = _LIMIT_INITIAL
         self._latency = 0.0  # a decaying maximum
         self._lowered = float("-inf")
-        self._newest_call = float("-inf")
 
     @property
     def has_space(self) -> bool:
@@ -46,14 +46,6 @@ class NodeWindow:
     def time_needed(self, timeout: float) -> float:
         """Returns how much of its timeout a call must have left for an attempt."""
         return min(max(2 * self._latency, timeout / 10), timeout / 2)
-
-    def on_call(self, started: float) -> None:
-        """Notes a call that wants to go to the node."""
-        self._newest_call = max(self._newest_call, started)
-
-    def is_of_last_burst(self, started: float, timeout: float) -> bool:
-        """Returns whether a call is part of the latest burst, so that no younger call wants its place."""
-        return self._newest_call - started < timeout / 10
 
     def _note_latency(self, latency: float) -> None:
         self._latency = max(latency, self._latency * 31 / 32)

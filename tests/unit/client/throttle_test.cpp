@@ -40,14 +40,6 @@ TEST_CASE("a call waits for a window until twice the usual latency is left") {
   CHECK(window.time_needed(5s) == 800ms);
 }
 
-TEST_CASE("a burst is the last one until a much younger call comes") {
-  NodeWindow window;
-  for (const Instant began : {Instant{4s}, Instant{4300ms}, Instant{4s}}) window.on_call(began);
-  CHECK(window.is_of_last_burst(Instant{4s}, 5s));
-  window.on_call(Instant{5s});
-  CHECK_FALSE(window.is_of_last_burst(Instant{4s}, 5s));
-}
-
 TEST_CASE("the budget bounds failing retries, but not those that succeed") {
   RetryBudget budget;
   for (int retry = 0; retry < 1000; ++retry) {

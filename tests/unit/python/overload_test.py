@@ -91,6 +91,29 @@ class Overload(unittest.TestCase):
         cluster.run(iter([calls]))
         self.assertEqual([call.error for call in calls if call.error], [])
 
+    def test_later_call_does_not_cut_a_burst_of_reads_short(self):
+        def script(*_):
+            cluster.now += 2.0 if len(cluster.requests) == 1 else 0.004
+            if len(cluster.requests) == 2:
+                cluster.dispatcher.start(later, cluster.now)
+            return {"items": []}
+
+        cluster = FakeCluster(script)
+        later, *calls = [call for _ in range(501) for call in next(cluster.ops.call("kv.scan", ({},)))]
+        cluster.run(iter([calls]))
+        self.assertEqual([call.error for call in [later, *calls] if call.error], [])
+
+    def test_read_is_retried_after_a_refusal_that_a_stall_has_delayed(self):
+        def script(*_):
+            if len(cluster.requests) > 1:
+                return {"items": []}
+            cluster.now += 2.0
+            return overloaded(100)
+
+        cluster = FakeCluster(script)
+        cluster.run(cluster.ops.call("kv.scan", ({},)))
+        self.assertEqual(len(cluster.requests), 2)
+
     def test_large_value_gets_time_by_its_size(self):
         cluster, value = FakeCluster(lambda *_: WRITTEN), bytes(1_000_000)
         cluster.features = [*cluster.features, "atomic.get"]
