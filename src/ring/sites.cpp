@@ -47,7 +47,7 @@ Failovers with_failover(const Sites& sites, const Homes& next, const Failover& h
     BucketFailovers after = to.site == self ? BucketFailovers() : known;
     after.last = {crossed_ms, heard.noticed_ms};
     if (!is_deposed) return after;
-    const bool has_crossed = heard.crossed_ms > known.last.crossed_ms;  // since this site had taken over
+    const bool has_crossed = heard.crossed_ms > from.term;  // since the last failover
     return BucketFailovers{after.last, after.last, std::max(heard.crossed_ms, known.last.crossed_ms),
                            has_crossed ? heard.crossed_ms + from.failovers * lead_per_failover_ms : 0};
   };

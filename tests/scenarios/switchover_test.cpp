@@ -286,6 +286,44 @@ TEST_CASE_FIXTURE(Switchover, "no delete is listed for a key that the site never
   CHECK(discarded(1) == "");
 }
 
+TEST_CASE_FIXTURE(Switchover, "nor for a key of the other site, if both have forced a promotion") {
+  link_all();
+  run_for(10s);
+  isolate(0);
+  succeeded(promote(0, {.from = Wan::name_of(1), .force = true}));
+  write(0, key("swept"));
+  run_for(2s);
+  succeeded(promote(1, {.all = true, .force = true}));
+  write(1, key("theirs"));
+  run_for(2s);
+  write(0, key("swept"));
+  write(0, key("later"));
+  for (const char* name : {"swept", "later"}) erase(0, key(name));
+  run_for(5min);
+  mend_all();
+  run_for(20s);
+  wait_all();
+  REQUIRE(read(0, key("theirs")).found());
+  CHECK(discarded(0) == "");
+}
+
+TEST_CASE_FIXTURE(Switchover, "nor for a key that the former home has lost by returning to a snapshot") {
+  link_all();
+  run_for(10s);
+  const auto before = snapshot(0);
+  run_for(10s);
+  write(0, key("crossed"));
+  run_for(10s);
+  wait_all();
+  kill(0);
+  succeeded(promote(1, {.all = true, .force = true}));
+  roll_back(before);
+  run_for(60s);
+  wait_all();
+  REQUIRE(read(0, key("crossed")).found());
+  CHECK(discarded(0) == "");
+}
+
 TEST_CASE("and so are all three, although the home has moved on to a third site") {
   for (const bool is_forced : {false, true}) {
     CAPTURE(is_forced);

@@ -123,8 +123,10 @@ void keep_if_discarded(Runner& runner, std::shared_ptr<const port::AtomicRequest
     const auto own = is_stored ? format::decode_saved_register(item->states.front()) : std::nullopt;
     const bool has_expired = runner.view().time.has_passed(own ? own->expires : copy->operation.expires);
     if (has_expired) return then(false);
-    if (is_discarded(own, copy->operation, suspicion, failovers)) return keep(runner, copy->key, own, then);
     const bool has_tombstone = item != page->items.end() && item->live == 0;
+    // Whatever the times say, this site has never had the key, or has lost it in a rollback of its own.
+    if (!own && !has_tombstone && copy->operation.version_min > suspicion.swept_max) return then(false);
+    if (is_discarded(own, copy->operation, suspicion, failovers)) return keep(runner, copy->key, own, then);
     if (!has_tombstone || copy->operation.removes()) return then(false);
     keep_if_deleted_late(runner, copy->key, failovers, suspicion, then);
   });

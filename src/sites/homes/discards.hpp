@@ -16,6 +16,7 @@ struct Suspicion {
   HomeLoss loss{};
   std::uint64_t copied_ms{};  ///< this site had all earlier writes of that home
   bool is_deleted{};          ///< the home has a tombstone for the key, and does not merely lack it
+  std::uint64_t swept_max{};  ///< bounds the versions of the keys that this site has deleted and swept
 };
 
 /// Reads the key of a first pass's copy, and keeps its state if the copy would discard a write. `then` learns whether

@@ -68,6 +68,7 @@ class PageWriter : public std::enable_shared_from_this<PageWriter> {
   void on_names(NodeId replica, Result<wire::FindNamesReply> reply) {
     if (reply && reply->partitions.size() == 1 && !reply->partitions[0].error) {
       wire::FoundNames& found = reply->partitions[0];
+      suspicion_.swept_max = std::max(suspicion_.swept_max, reply->highest_round);
       for (Bytes& name : found.keys)
         if (!is_beyond_page(name)) add({.key = std::move(name), .deleted = true});
       if (!found.complete_to.empty() && !is_beyond_page(found.complete_to)) return list(replica, found.complete_to);
