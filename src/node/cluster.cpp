@@ -206,7 +206,7 @@ void Cluster::poll_sites(Instant now, port::Outbox& out) {
 }
 
 void Cluster::announce_serving(port::Outbox& out) const {
-  if (!ready || !ring().policy().sites.has_other_site()) return;
+  if (!ready) return;
   for (const NodeId peer : ring().neighbours_of(boot.node)) recovery::announce_serving(peer, ring(), out);
 }
 

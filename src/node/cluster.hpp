@@ -101,7 +101,7 @@ struct Cluster {
   void after_step(Instant now, port::Outbox& out);
   /// Stops requests from waiting for members that are down.
   void handle_lost_peers(Instant now, port::Outbox& out);
-  /// Lets the neighbours of a linked node vouch for its next start (recovery/actor_check.hpp).
+  /// Lets the neighbours vouch for this node's next start (recovery/actor_check.hpp).
   void announce_serving(port::Outbox& out) const;
   /// Saves the members' addresses for the next start, if they have changed.
   void save_addresses(port::Outbox& out);

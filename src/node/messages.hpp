@@ -115,6 +115,9 @@ struct ClusterMessages : CommonMessages {
 
   void operator()(wire::ActorCheck&& message) {
     const ring::Ring& ring = cluster.ring();
+    // A node that was in no cluster yet has dropped our announcement.
+    if (message.serving && cluster.ready && ring.find(from) != nullptr && !cluster.actor_witness.vouches_for(from))
+      recovery::announce_serving(from, ring, out);
     cluster.actor_witness.on_message(from, message, ring, out, cluster.coordinator.last_acknowledged(from, ring));
   }
   void operator()(wire::ActorCheckReply&& message) {

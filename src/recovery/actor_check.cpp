@@ -206,7 +206,7 @@ void ActorWitness::on_stored(port::Ticket ticket, const Result<storage::Answer>&
   const auto asked = std::ranges::find_if(asked_, [&](const auto& each) { return each.second.looking_up == ticket; });
   if (asked == asked_.end()) return;
   wire::ActorCheckReply reply{.request = asked->second.request, .acknowledged = asked->second.acknowledged};
-  reply.vouches = have_served_.contains(asked->first);
+  reply.vouches = vouches_for(asked->first);
   if (!answer) reply.error = answer.error();
   if (const auto* checked = answer ? std::get_if<storage::CheckActorsAnswer>(&*answer) : nullptr) {
     reply.ahead = checked->ahead;

@@ -99,6 +99,7 @@ class ActorWitness {
   void on_message(NodeId from, const wire::ActorCheck& check, const ring::Ring& ring, port::Outbox& out,
                   std::optional<wire::ActorCheck::Claim> acknowledged = {});
   void on_stored(port::Ticket ticket, const Result<storage::Answer>& answer, port::Outbox& out);
+  bool vouches_for(NodeId node) const { return have_served_.contains(node); }
   /// Takes the answers to this node's own check, so that its restart forgets no reader.
   void on_reply(const wire::ActorCheckReply& reply) { knows_readers_ |= reply.knows_readers; }
 

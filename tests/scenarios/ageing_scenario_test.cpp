@@ -29,6 +29,19 @@ TEST_CASE("a young cluster has no baseline, and an old one has contexts that are
   for (HostIndex host = 0; host < 3; ++host) CHECK(scene.read(host).context.size() <= young);
 }
 
+TEST_CASE("restarts and crashes of single nodes add no actor to a cluster without readers") {
+  AgedScene scene;
+  for (int turn = 0; turn < 6; ++turn) {
+    const HostIndex host = scene.owners[0];
+    turn % 2 == 0 ? scene.world.host(host).kill() : scene.world.host(host).ask_to_stop();
+    scene.world.run_for(10s);
+    scene.start(host);
+    scene.world.run_for(3s);
+    scene.write(host, {.value = "v", .w = all_replicas});
+  }
+  CHECK(scene.row(scene.owners[0]).context.size() == 1);
+}
+
 TEST_CASE("contexts of every age replace what was read with them, after all nodes have restarted") {
   AgedScene scene;
   std::vector<Bytes> contexts;
