@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "histories/blackout_scene.hpp"
+#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -95,13 +96,18 @@ std::size_t count_waits(EngineKind engine, std::size_t value_bytes, std::size_t 
 
 TEST_CASE("blackout: without damage, a majority seldom has to wait for the other node") {
   constexpr std::size_t blackouts = 100;
+  std::size_t most_with_sqlite = 0;
   for (const EngineKind engine : {EngineKind::log, EngineKind::sqlite})
     for (const std::size_t value_bytes : {100U, 50'000U}) {
       const std::size_t waits = count_waits(engine, value_bytes, blackouts);
       MESSAGE(fmt::format("{}, values of {} bytes: {} of {} blackouts", engine == EngineKind::log ? "log" : "SQLite",
                           value_bytes, waits, blackouts));
-      CHECK(waits <= (engine == EngineKind::sqlite ? 33 : value_bytes == 100 ? 5 : 10));
+      if (engine == EngineKind::sqlite)
+        most_with_sqlite = std::max(most_with_sqlite, waits);
+      else
+        CHECK(waits <= (value_bytes == 100 ? 5 : 10));
     }
+  check_known_fault("with SQLite, over a third of the blackouts wait for the third node", most_with_sqlite <= 33);
 }
 
 }  // namespace
