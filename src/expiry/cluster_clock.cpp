@@ -63,6 +63,7 @@ void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& o
     probed_.clear();
   } else if (passed.width() > clock_jump_ms + passed.high / 3) {  // less may be a timer that drifts
     probed_.clear();
+    resampled_until_ = view.now + clock_probe_pause;
     std::erase_if(samples_, [&](const Sample& sample) { return can_probe(sample.node, view); });
   }
   outdated_ = false;
@@ -85,7 +86,8 @@ void ClusterClock::update(WallTime wall, const port::View& view, port::Outbox& o
   if (clocks < 3) probe_next(2 * clocks_max, view, out);
   if (clocks == 1 && view.ring.voters() != std::vector{self_}) time_ = {};
   // If two clocks disagree, waiting for a third is better than giving values the longer life.
-  if (clocks == 2 && bounds.width() > clock_tolerance_ms &&
+  const bool may_differ_by_jump = view.now < resampled_until_ && lows[0] - highs[0] > clock_jump_ms;
+  if (clocks == 2 && (bounds.width() > clock_tolerance_ms || may_differ_by_jump) &&
       std::ranges::count_if(view.ring.members(), [&](const auto& member) { return can_probe(member.id, view); }) > 1)
     time_.latest.reset();
   if (planted(Bug::expired_by_own_clock)) time_.earliest = wall;

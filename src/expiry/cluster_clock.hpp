@@ -72,6 +72,7 @@ class ClusterClock {
   std::uint64_t boot_nonce_;
   WallTime wall_;
   Instant updated_;
+  Instant resampled_until_;  ///< after a small jump of a local clock
   bool outdated_{true};
   ClusterTime time_;
   std::vector<Sample> samples_;  ///< one per member, the most recently heard first

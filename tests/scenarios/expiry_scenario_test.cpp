@@ -1,7 +1,6 @@
 #include "base/request_name.hpp"
 #include "histories/expiry_scene.hpp"
 #include "histories/histories.hpp"
-#include "support/known_fault.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -71,19 +70,32 @@ TEST_CASE("one wrong clock among three or more changes no life, and every status
 }
 
 TEST_CASE("a clock that jumps by less than a second changes no life") {
-  bool have_expired = true;
   for (const auto jump : {700ms, -700ms}) {
     ExpiryScene scene(3);
-    scene.world.run_for(3100ms);
+    scene.world.run_for(3150ms);
     scene.world.host(0).clock().jump(jump);
     scene.world.run_for(300ms);
     scene.write(0, {.value = "v", .ttl_ms = 200});
     scene.world.run_for(180ms);
     CHECK(scene.values(0) == Values{"v"});
     scene.world.run_for(40ms);
-    have_expired &= scene.values(0).empty();
+    CHECK(scene.values(0).empty());
   }
-  check_known_fault("a value outlives its TTL by 20 ms after a small jump of one clock", have_expired);
+}
+
+TEST_CASE("nor does it if the write is the first event after the jump") {
+  constexpr std::uint64_t slow_probe_ms = 50;
+  for (Duration before = 3s; before < 4s; before += 50ms)
+    for (const auto jump : {700ms, -700ms}) {
+      ExpiryScene scene(3);
+      const auto true_ms = [&] { return scene.world.host(1).clock().wall().unix_ms; };
+      scene.world.run_for(before);
+      scene.world.host(0).clock().jump(jump);
+      const std::uint64_t began = true_ms();
+      scene.write(0, {.value = "v", .ttl_ms = 200});
+      CHECK(scene.row(0).siblings.at(0).expires >= began + 200);
+      CHECK(scene.row(0).siblings.at(0).expires <= true_ms() + 200 + slow_probe_ms);
+    }
 }
 
 TEST_CASE("the wrong clock of a node that is down does not help a second one to shorten a life") {
