@@ -71,7 +71,10 @@ std::optional<port::ClientAsked> Entry::take_next(Instant now, port::Outbox& out
     // A light tenant need not wait for the end of the others' requests.
     const std::uint64_t reserve = std::max(lane.limit, 2 * limit_initial);
     const bool is_light = tenant.load() < std::min(lane.load, reserve) / 8;
-    if (lane.load >= lane.limit + (is_light ? reserve : 0)) continue;
+    // Only a few large writes fit into a limit, so one more than fits would make all of them late.
+    const bool has_large_writes = &lane == &lane_of(RequestKind::write) && lane.mean_charge > increment_min;
+    const std::uint64_t next = has_large_writes && lane.load > 0 ? lane.mean_charge / 2 : 0;
+    if (lane.load + next >= lane.limit + (is_light ? reserve : 0)) continue;
     auto [asked, demand, arrived] = lane.queue.pop();
     --waiting_;
     if (now > arrived) add_wait(asked.request, demand, now - arrived);

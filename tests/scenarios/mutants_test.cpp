@@ -11,7 +11,6 @@
 #include "sim/apart.hpp"
 #include "sim/mutants.hpp"
 #include "sim/pressure.hpp"
-#include "support/known_fault.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -73,12 +72,7 @@ void live_through_history(const Mutant& mutant) {
   const auto history = history_of(mutant.bug);
   REQUIRE_MESSAGE(history, mutant.name << " has no history");
   const Finding without = run_apart(history->live);
-  if (mutant.bug == Bug::disk_not_limited || mutant.bug == Bug::slow_disk_called_hung) {
-    check_known_fault("large writes on slow disks have too little goodput", without.clean());
-    for (const std::string& rule : without.rules) CHECK_MESSAGE(rule == "goodput", without.last_words);
-  } else {
-    CHECK_MESSAGE(without.clean(), mutant.name << ": its history without a bug: " << without.last_words);
-  }
+  CHECK_MESSAGE(without.clean(), mutant.name << ": its history without a bug: " << without.last_words);
   const Finding finding = run_with(mutant.bug, history->live);
   CHECK_MESSAGE(std::ranges::find(finding.rules, history->rule) != finding.rules.end(), mutant.name);
   tell(mutant, fmt::format("{}: {}", history->rule, history->what));
