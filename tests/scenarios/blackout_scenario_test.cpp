@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "histories/blackout_scene.hpp"
-#include "support/known_fault.hpp"
 
 namespace starling::sim {
 namespace {
@@ -95,19 +94,16 @@ std::size_t count_waits(EngineKind engine, std::size_t value_bytes, std::size_t 
 }
 
 TEST_CASE("blackout: without damage, a majority seldom has to wait for the other node") {
-  constexpr std::size_t blackouts = 100;
-  std::size_t most_with_sqlite = 0;
   for (const EngineKind engine : {EngineKind::log, EngineKind::sqlite})
     for (const std::size_t value_bytes : {100U, 50'000U}) {
+      // Over a hundred blackouts, SQLite's share varies by as much as its distance from the bound.
+      constexpr std::size_t blackouts = 400;
+      const std::size_t percent_max = engine == EngineKind::sqlite ? 33 : value_bytes == 100 ? 5 : 10;
       const std::size_t waits = count_waits(engine, value_bytes, blackouts);
       MESSAGE(fmt::format("{}, values of {} bytes: {} of {} blackouts", engine == EngineKind::log ? "log" : "SQLite",
                           value_bytes, waits, blackouts));
-      if (engine == EngineKind::sqlite)
-        most_with_sqlite = std::max(most_with_sqlite, waits);
-      else
-        CHECK(waits <= (value_bytes == 100 ? 5 : 10));
+      CHECK(100 * waits <= percent_max * blackouts);
     }
-  check_known_fault("with SQLite, over a third of the blackouts wait for the third node", most_with_sqlite <= 33);
 }
 
 }  // namespace
