@@ -31,6 +31,7 @@ bool PartitionClock::is_too_early(BytesView encoded) {
 
 void PartitionClock::on_read(BytesView encoded) {
   const causal::VersionVector of_page = vector_in(encoded);
+  is_known_ &= !encoded.empty();
   const bool is_first = !std::exchange(has_read_, true) || planted(Bug::highest_clock_saved);
   // A dot may belong to a key of any page, so the replicas of every page must have seen it.
   clock_ = is_first ? of_page : causal::meet(clock_, of_page);
@@ -50,7 +51,7 @@ void PartitionClock::trim_context(Record& record) const {
 }
 
 std::optional<Record> PartitionClock::record() const {
-  if (clock_.empty()) return std::nullopt;
+  if (!has_read_ || !is_known_) return std::nullopt;
   return Record{clock_key(), {causal::encode(clock_)}};
 }
 

@@ -29,6 +29,7 @@ class PartitionClock {
   causal::VersionVector common_, issued_;  ///< of the probe
   causal::VersionVector clock_;
   bool has_read_{};
+  bool is_known_ = true;  ///< an empty clock is known too, as that of a partition without writes
   bool is_exceeded_{};  ///< by the last page
   int repeats_{};
 };
