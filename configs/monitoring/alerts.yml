@@ -139,6 +139,14 @@ groups:
           description: "'kvcli repair status' on that node names the unreachable replicas."
           runbook: "docs/operate/monitoring.md#starlingrepairlate"
 
+      - alert: StarlingManyActors
+        expr: starling_context_entries >= 100 or starling_actors >= 2000
+        for: 10m
+        annotations:
+          summary: "Crashes or replaced nodes have left many actors on {{ $labels.instance }}"
+          description: "'kvcli status' says what they cost, and what to do."
+          runbook: "docs/operate/monitoring.md#starlingmanyactors"
+
       - alert: StarlingBackupLate
         expr: starling_backup_age_seconds > 26 * 3600
         for: 10m

@@ -205,6 +205,15 @@ struct HomeStatus {
   using Bindings = BoundMembers<&HomeStatus::bucket, &HomeStatus::site, &HomeStatus::moving>;
 };
 
+/// What replaced nodes and crashes have left in a node's partitions.
+struct Age {
+  std::uint64_t actors{};           ///< the writers, present and former, of the partition that has had the most
+  std::uint64_t context_entries{};  ///< how many of them a context lists at most
+  std::uint64_t baseline_bytes{};   ///< of the records that keep the others out of contexts
+
+  using Bindings = BoundMembers<&Age::actors, &Age::context_entries, &Age::baseline_bytes>;
+};
+
 struct Status {
   bool ready{};
   std::string cluster_id{};
@@ -244,6 +253,7 @@ struct Status {
   std::vector<ClusterEvent> events{};         ///< the latest 100, oldest first
   std::vector<LinkStatus> links{};
   std::vector<HomeStatus> homes{};  ///< empty without other sites
+  std::optional<Age> age{};         ///< of the node that answered; absent before release 0.7.0
 
   using Bindings =
       BoundMembers<&Status::ready, &Status::cluster_id, &Status::epoch, &Status::replicas, &Status::partitions,

@@ -12,17 +12,24 @@
 
 namespace starling::causal {
 
-/// Defines a new baseline for each of some partitions. It is immutable, and named by the hash of its encoding.
+/// Names one vector of a partition, whose baselines follow each other. Vector 0 is the partition's clock.
+struct Series {
+  PartitionId partition;
+  std::uint8_t vector{};  ///< below 16
+  friend auto operator<=>(const Series&, const Series&) = default;
+};
+
+/// Defines a new baseline for each of some series. It is immutable, and named by the hash of its encoding.
 struct BaselineUpdate {
   struct Step {
-    PartitionId partition;
-    std::uint64_t generation{};  ///< higher than that of every baseline which its author knew for the partition
+    Series series;
+    std::uint64_t generation{};  ///< higher than that of every baseline which its author knew for the series
     std::uint64_t parent{};      ///< the name of a baseline, or 0
     VersionVector raised;        ///< the new baseline is the join of this and the parent
   };
 
   ClusterId cluster;
-  std::vector<Step> steps;  ///< ascending by partition
+  std::vector<Step> steps;  ///< ascending by series
 };
 Bytes encode(const BaselineUpdate& update);
 
@@ -45,6 +52,8 @@ class Baselines {
   const std::map<std::uint64_t, Bytes>& updates() const { return updates_; }
   /// Returns a hash of all their names, which is 0 if there are none.
   std::uint64_t digest() const { return digest_; }
+  /// Returns the size of all updates.
+  std::uint64_t bytes() const { return bytes_; }
 
   /// Returns null if the update of that baseline or of one of its ancestors is missing.
   BaselinePtr find(std::uint64_t name) const;
@@ -54,17 +63,17 @@ class Baselines {
     std::uint64_t name{};
     friend auto operator<=>(const Latest&, const Latest&) = default;
   };
-  /// Returns the partition's last baseline, or zeros. Nodes with the same updates get the same.
-  Latest latest(ClusterId cluster, PartitionId partition) const;
+  /// Returns the last baseline of the series, or zeros. Nodes with the same updates get the same.
+  Latest latest(ClusterId cluster, Series series) const;
 
  private:
-  struct Partition {
+  struct Head {
     Latest latest;
     // These keep the baselines in memory that are likely to be needed again.
     BaselinePtr found_latest, found_older;
   };
   struct Step {
-    Partition* partition{};
+    Head* head{};
     std::uint64_t parent{};
     BytesView raised;  ///< points into `updates_`
     mutable std::weak_ptr<const Baseline> built{};
@@ -74,7 +83,8 @@ class Baselines {
 
   std::map<std::uint64_t, Bytes> updates_;
   std::uint64_t digest_{};
-  std::map<std::pair<ClusterId, PartitionId>, Partition> partitions_;
+  std::uint64_t bytes_{};
+  std::map<std::pair<ClusterId, Series>, Head> heads_;
   std::unordered_map<std::uint64_t, Step> steps_;  ///< by the name of their baseline
 };
 

@@ -36,8 +36,9 @@ class Seen {
 
   /// The gap-free part, kept up to date by every change.
   const VersionVector& base() const { return base_; }
-  /// Acts on base(). Sets that are made from this one inherit its baseline.
+  /// These act on base(). Sets that are made from this one inherit its baseline.
   void rebase(const BaselinePtr& baseline) { base_.rebase(baseline); }
+  void drop_baseline() { base_.drop_baseline(); }
   using Entry = std::pair<ActorId, DotSet>;
   /// Returns the sets in the order of their actors. They are contiguous, so that a write can prefetch them.
   std::span<const Entry> actors() const { return actors_; }

@@ -44,6 +44,10 @@ class VersionVector {
 
   /// Refers to `baseline` from now on, if that takes less space. Ignores null.
   void rebase(const BaselinePtr& baseline);
+  /// Holds all entries itself from now on, as it must for a reader that lacks the baseline.
+  void drop_baseline() {
+    if (baseline_) *this = VersionVector(entries());
+  }
   const BaselinePtr& baseline() const { return baseline_; }
   /// Returns the entries that are higher or lower than the baseline's, down to 0. Without a baseline, these are all.
   std::span<const Dot> differences() const { return entries_; }

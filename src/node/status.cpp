@@ -11,6 +11,7 @@
 #include "health/judge/can_stop.hpp"
 #include "health/judge/settings.hpp"
 #include "health/observe/machines.hpp"
+#include "health/report/age.hpp"
 #include "health/report/garbage.hpp"
 #include "health/report/levels_problem.hpp"
 #include "health/report/loss_problems.hpp"
@@ -66,6 +67,7 @@ void add_administration(const Cluster& cluster, WallTime wall, Instant now, port
   status.backup_age_ms = cluster.last_backup.age_ms(wall, cluster.view(now));
   health::add_sites(roster, now, status);
   health::add_garbage(cluster.view(now), status);
+  health::add_age(roster.ring(), cluster.baseline_exchange.age(), status);
   admin::add_users(roster.ring(), cluster.policy_age, now, wall, status);
 }
 

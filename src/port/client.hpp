@@ -263,6 +263,7 @@ struct StatusReply {
   std::vector<wire::ClusterEvent> events{};  ///< oldest first
   std::vector<LinkStatus> links{};
   std::vector<HomeStatus> homes{};
+  std::optional<Age> age{};  ///< absent without a ring
 
   bool passes_probe() const { return ready && unready.empty(); }
 };

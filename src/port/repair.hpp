@@ -58,6 +58,13 @@ struct RepairNowReply {
   std::uint32_t partitions{};  ///< so many will be compared
 };
 
+/// What former actors cost a node (docs/internals/ageing.md).
+struct Age {
+  std::uint64_t actors{};           ///< of its partition that has had the most
+  std::uint64_t context_entries{};  ///< the most that a partition's clock has outside its baseline
+  std::uint64_t baseline_bytes{};
+};
+
 /// One kind of garbage, as the status shows it.
 struct Garbage {
   std::string kind;

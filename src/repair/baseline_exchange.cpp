@@ -23,11 +23,11 @@ constexpr Duration rebase_period = 5s;
 
 auto records_of(BytesView update) { return storage::baseline_records_of(causal::Baselines::name_of(update)); }
 
-/// Returns the entries of a partition's clock that exceed its baseline, if they are worth a new one.
-std::vector<causal::Dot> entries_to_add(const causal::VersionVector& clock, const causal::BaselinePtr& baseline) {
-  if (!baseline) return clock.size() >= first_actors_min ? clock.entries() : std::vector<causal::Dot>();
-  const bool is_rebased = clock.baseline() && clock.baseline()->name == baseline->name;
-  std::vector<causal::Dot> raised = is_rebased ? std::ranges::to<std::vector>(clock.differences()) : clock.entries();
+/// Returns the entries of a partition's vector that exceed its baseline, if they are worth a new one.
+std::vector<causal::Dot> entries_to_add(const causal::VersionVector& vector, const causal::BaselinePtr& baseline) {
+  if (!baseline) return vector.size() >= first_actors_min ? vector.entries() : std::vector<causal::Dot>();
+  const bool is_rebased = vector.baseline() && vector.baseline()->name == baseline->name;
+  std::vector<causal::Dot> raised = is_rebased ? std::ranges::to<std::vector>(vector.differences()) : vector.entries();
   std::erase_if(raised, [&](causal::Dot entry) { return entry.n <= (*baseline)[entry.actor]; });
   const auto is_new = [&](causal::Dot entry) { return (*baseline)[entry.actor] == 0; };
   if (std::cmp_less(std::ranges::count_if(raised, is_new), new_actors_min)) raised.clear();
@@ -47,7 +47,11 @@ BaselineExchange::BaselineExchange(storage::BootRecord& boot, port::Tickets& tic
 }
 
 void BaselineExchange::poll(const port::View& view, port::Outbox& out) {
-  if (!view.ring.policy().allows(ring::Feature::baselines)) return;
+  if (view.ring.policy().allows(ring::Feature::baselines)) exchange(view, out);
+  if (!rebasing_ && view.now >= age_due_) out.store(*(rebasing_ = tickets_.next()), storage::Rebase{});
+}
+
+void BaselineExchange::exchange(const port::View& view, port::Outbox& out) {
   for (Bytes& update : std::exchange(single_copies_, {})) store(std::move(update), 0, out);
   if (view.now >= fetched_at_ + fetch_timeout && storing_.empty()) wanted_.clear();  // the holders name them again
   for (const ring::Member& member : view.ring.members()) {
@@ -133,7 +137,11 @@ void BaselineExchange::on_stored(port::Ticket ticket, const Result<storage::Answ
     on_update_stored(stored.mapped(), answer.has_value(), view, out);
   } else if (ticket == rebasing_) {
     rebasing_.reset();
-    if (answer) create_update(std::get<storage::RebaseAnswer>(*answer), view, out);
+    age_due_ = view.now + 2 * rebase_period;
+    if (!answer) return;
+    const auto& found = std::get<storage::RebaseAnswer>(*answer);
+    age_ = {found.actors, found.differences, baselines_.bytes()};
+    create_update(found, view, out);
   }
 }
 
@@ -169,8 +177,13 @@ void BaselineExchange::advance(const port::View& view, port::Outbox& out) {
     return;
   const bool all_agree = agreeing == view.ring.members().size();
   storage::Rebase rebase{.partitions = {}, .differences_min = all_agree ? new_actors_min : differences_without_member};
-  for (const PartitionId partition : view.ring.partitions_of(self_))
-    rebase.partitions.emplace_back(partition, baselines_.latest(view.ring.cluster(), partition).name);
+  for (const PartitionId partition : view.ring.partitions_of(self_)) {
+    causal::Series series{partition};
+    for (std::uint64_t& name : rebase.partitions.emplace_back(partition).baselines) {
+      name = baselines_.latest(view.ring.cluster(), series).name;
+      ++series.vector;
+    }
+  }
   rebase_due_ = view.now + rebase_period;
   out.store(*(rebasing_ = tickets_.next()), std::move(rebase));
 }
@@ -179,18 +192,18 @@ void BaselineExchange::create_update(const storage::RebaseAnswer& found, const p
   if (!storing_.empty() || is_fetching()) return;
   causal::BaselineUpdate update{view.ring.cluster(), {}};
   std::size_t entries_left = update_entries_max;
-  for (const auto& [partition, clock] : found.clocks) {
+  for (const auto& [series, vector] : found.vectors) {
     // If two replicas both do so, one update is wasted.
-    const auto replicas = view.ring.preference_list(partition);
+    const auto replicas = view.ring.preference_list(series.partition);
     const auto first = std::ranges::find_if(replicas, [&](NodeId node) { return view.peers.reachable(node); });
     if (first == replicas.end() || *first != self_ || entries_left < first_actors_min) continue;
-    const auto [generation, name] = baselines_.latest(update.cluster, partition);
+    const auto [generation, name] = baselines_.latest(update.cluster, series);
     const causal::BaselinePtr parent = baselines_.find(name);
-    std::vector<causal::Dot> raised = entries_to_add(clock, parent);
+    std::vector<causal::Dot> raised = entries_to_add(vector, parent);
     if (raised.empty()) continue;
     raised.resize(std::min(raised.size(), entries_left));
     entries_left -= raised.size();
-    update.steps.push_back({partition, generation + 1, parent ? name : 0, causal::VersionVector(std::move(raised))});
+    update.steps.push_back({series, generation + 1, parent ? name : 0, causal::VersionVector(std::move(raised))});
   }
   if (update.steps.empty()) return;
   out.count(port::NoticeKind::baseline_created, update.steps.size());

@@ -8,6 +8,7 @@
 #include "causal/baselines.hpp"
 #include "port/outbox.hpp"
 #include "port/peers.hpp"
+#include "port/repair.hpp"
 #include "port/tickets.hpp"
 #include "storage/boot_record.hpp"
 
@@ -29,6 +30,8 @@ class BaselineExchange {
   /// Returns whether a majority of the members has said that it holds no others.
   bool has_all() const { return has_all_; }
   bool is_fetching() const { return !wanted_.empty(); }
+  /// It is a few seconds old.
+  const port::Age& age() const { return age_; }
 
   /// Call it at the start, and then about once a second.
   void poll(const port::View& view, port::Outbox& out);
@@ -51,6 +54,7 @@ class BaselineExchange {
     std::size_t copy{};
   };
 
+  void exchange(const port::View& view, port::Outbox& out);
   void tell(NodeId peer, bool reply_wanted, port::Outbox& out) const;
   void fetch(port::Outbox& out);
   /// The two copies take separate commits, so that one damaged block rarely holds both.
@@ -72,6 +76,8 @@ class BaselineExchange {
   std::vector<std::uint64_t> unannounced_;
   std::optional<port::Ticket> rebasing_;
   Instant rebase_due_;
+  port::Age age_;
+  Instant age_due_;
 };
 
 }  // namespace starling::repair

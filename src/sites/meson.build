@@ -8,7 +8,7 @@ sites_sources = files('commands/add.cpp', 'commands/close_history.cpp', 'command
   'pull/links.cpp', 'pull/partition.cpp', 'pull/reader.cpp', 'pull/targets.cpp', 'pull/window.cpp', 'maintenance.cpp',
   'sites.cpp', 'source_requests.cpp', 'local/local_site.cpp', 'replicas/applier.cpp', 'replicas/survey.cpp',
   'replicas/write_signal.cpp', 'runner/foreign_answers.cpp', 'runner/request_delta.cpp', 'runner/runner.cpp',
-  'source/site_read.cpp', 'source/site_server.cpp')
+  'runner/source_baselines.cpp', 'source/site_read.cpp', 'source/site_server.cpp')
 sites_planted = files('homes/page_writer.cpp', 'homes/handover.cpp', 'pull/checkpoints.cpp', 'pull/page_batch.cpp',
   'pull/position.cpp', 'pull/resync.cpp', 'replicas/replica.cpp')
 

@@ -103,6 +103,9 @@ void relay(Runner& runner, const Caller&, wire::Relayed<Request> relayed, Callba
 void serve_source_requests(LocalSite& local) {
   local.serve_sites<wire::SiteHello>(std::bind_front(answer_hello, std::ref(local)));
   local.serve_sites<wire::SiteChunk>(std::bind_front(answer_chunk, std::ref(local.runner())));
+  local.serve_sites<wire::SiteBaselines>([&local](const Caller&, const wire::SiteBaselines& request, auto then) {
+    then(missing_updates(*local.runner().view().baselines, request));
+  });
   local.serve_sites<wire::SiteDigests>([&local](const Caller&, const wire::SiteDigests& request, auto then) {
     read_digests(local.runner(), request, std::move(then));
   });

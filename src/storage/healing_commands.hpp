@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -7,6 +8,7 @@
 #include "base/boxed.hpp"
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "causal/baselines.hpp"
 #include "causal/object.hpp"
 #include "causal/seen.hpp"
 #include "format/key.hpp"
@@ -62,14 +64,22 @@ struct StripRowsAnswer {
   bool done{};
 };
 
-/// Lets the `seen` of each partition refer to the baseline of that name, if it is stored. Counts as a read.
+/// Lets the vectors of each partition refer to the baselines of these names, if they are stored. Counts as a read.
 struct Rebase {
-  std::vector<std::pair<PartitionId, std::uint64_t>> partitions;
-  std::size_t differences_min{};  ///< a partition with fewer is left alone
+  struct Partition {
+    PartitionId id;
+    /// By causal::Series::vector: for `seen`, and then for each of `reaped_bounds`.
+    std::array<std::uint64_t, 1 + reaped_bounds.size()> baselines{};
+  };
+  std::vector<Partition> partitions{};
+  std::size_t differences_min{};  ///< a vector with fewer is left alone
 };
 struct RebaseAnswer {
-  /// The bases of those that still have so many differences.
-  std::vector<std::pair<PartitionId, causal::VersionVector>> clocks;
+  /// The vectors that still have so many differences, in the order of the command.
+  std::vector<std::pair<causal::Series, causal::VersionVector>> vectors{};
+  /// The maxima over the clocks of all partitions here.
+  std::uint64_t actors{};
+  std::uint64_t differences{};
 };
 
 /// Throws a tree away. The next one is built by reading every row, which finds damage. Counts as a read.

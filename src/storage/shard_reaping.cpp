@@ -56,7 +56,7 @@ Result<> Shard::load_reaped() {
     if (!name.starts_with(reaped_dots_prefix)) continue;
     PartitionId partition;
     std::from_chars(name.data() + reaped_dots_prefix.size(), name.data() + name.size(), partition.value);
-    saved.bounds.emplace(partition, decode_reaped_dots(unseal_record(name, sealed).value_or(BytesView())));
+    saved.bounds.emplace(partition, decode_reaped_dots(unseal_record(name, sealed).value_or(BytesView()), &baselines_));
   }
   std::vector<ChangeTracker::Partition> partitions;
   for (PartitionId partition; partition.value < slots_.size(); ++partition.value)

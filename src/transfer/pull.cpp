@@ -131,7 +131,9 @@ Result<> Pull::merge(wire::PullReply& reply, port::Step& step) {
   if (planted(Bug::seen_joined_before_rows)) step.store(storage::MergePage{share_.second, {}, *promised_});
   storage::MergePage page{share_.second, {}, at_end_ ? promised_ : std::nullopt, manner_.purpose == Purpose::transfer};
   page.now_ms = step.view.time.latest.value_or(step.view.time.earliest).unix_ms;
-  if (auto reaped = storage::decode_reaped_dots(reply.reaped)) {
+  if (!reply.reaped.empty()) {
+    auto reaped = storage::decode_reaped_dots(reply.reaped, step.view.baselines);
+    if (!reaped) return std::unexpected(std::move(reaped.error()));
     page.reaped = Boxed(*std::move(reaped));
     page.follows_link = !page.transferred && !lists_held_ && !step.view.ring.policy().sites.links.empty();
   } else if (page.transferred || lists_held_) {  // an older source may have reaped anything without this replica

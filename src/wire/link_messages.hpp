@@ -96,6 +96,16 @@ struct SiteCompared {
   std::string objection{};  ///< as in ring::DeferredResume
 };
 
+struct SiteBaselinesReply {
+  std::vector<Bytes> updates{};
+  std::uint64_t digest{};  ///< for SiteHeader::baselines; 0 if the caller still lacks some
+};
+/// Fetches the source's updates of baselines (causal/baselines.hpp). The caller need not be a consumer.
+struct SiteBaselines {
+  using Reply = SiteBaselinesReply;
+  std::vector<std::uint64_t> held{};  ///< the names of those that the caller has, ascending
+};
+
 struct LinkProgressReply {
   Moment now;
   std::vector<Confirmation> partitions{};  ///< without their `seen`

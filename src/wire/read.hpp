@@ -23,6 +23,7 @@ struct FieldReader : Reader {
   Version version;
   std::size_t list_bytes_left = SIZE_MAX;  ///< the memory that the items of further lists may take
   const causal::Baselines* baselines{};    ///< for the dots in messages of links and the feed
+  bool drops_baselines{};
   bool lacks_baseline{};
 };
 

@@ -44,6 +44,7 @@ template <Dots T>
   reader.lacks_baseline |= !decoded && decoded.error().code == ErrorCode::not_ready;
   if (!decoded) return reader.fail();
   dots = *std::move(decoded);
+  if (reader.drops_baselines) dots.drop_baseline();
 }
 
 SiteMessage::SiteMessage() = default;
@@ -70,9 +71,12 @@ Version first_version_of(const SiteMessage& message) {
   return std::visit([]<class T>(const T&) { return kind(Type<T>{}).since; }, message);
 }
 
-Result<DecodedSiteMessage> decode_site_message(BytesView bytes, const causal::Baselines* baselines) {
+namespace {
+
+Result<DecodedSiteMessage> decode(BytesView bytes, const causal::Baselines* baselines, bool drops_baselines) {
   FieldReader reader(bytes, site_version);
   reader.baselines = baselines;
+  reader.drops_baselines = drops_baselines;
   const std::size_t items = reader.array();
   const std::uint64_t version = reader.natural();
   if (reader.ok() && version > site_version)
@@ -88,6 +92,16 @@ Result<DecodedSiteMessage> decode_site_message(BytesView bytes, const causal::Ba
   if (!reader.finished() || items != site_message_items || version < oldest_site_version)
     return fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid message between sites", bytes.size()));
   return decoded;
+}
+
+}  // namespace
+
+Result<DecodedSiteMessage> decode_site_message(BytesView bytes, const causal::Baselines* baselines) {
+  return decode(bytes, baselines, /*drops_baselines=*/false);
+}
+
+Result<DecodedSiteMessage> decode_foreign_site_message(BytesView bytes, const causal::Baselines* baselines) {
+  return decode(bytes, baselines, /*drops_baselines=*/true);
 }
 
 }  // namespace starling::wire

@@ -23,7 +23,7 @@ struct SiteMessage
                    FindNamesReply, SiteHomes, SiteHomesReply, AtomicBuckets, AtomicBucketsReply, CopyProgress,
                    CopyProgressReply, SiteHello, SiteHelloReply, SiteChunk, SiteChunkReply, SiteDigests,
                    SiteDigestsReply, LinkProgress, LinkProgressReply, LinkResync, LinkResyncReply, DrainWrites,
-                   Relayed<SiteHello>, Relayed<SiteDigests>, SiteCompared> {
+                   Relayed<SiteHello>, Relayed<SiteDigests>, SiteCompared, SiteBaselines, SiteBaselinesReply> {
   using variant::variant;
   SiteMessage();
   SiteMessage(const SiteMessage&);
@@ -37,7 +37,7 @@ struct SiteMessage
 ///
 /// 2: copies carry their receipts, a home drains its writes before it stops, and errors name their key in a field.
 /// Digests can list hidden values. A site tells its latest time, its last failover, and the sites that it serves.
-/// It relays the requests of a comparison, and may leave one to its consumer.
+/// It relays the requests of a comparison, and may leave one to its consumer. Dots may name the source's baselines.
 inline constexpr Version site_version = 2;
 inline constexpr Version oldest_site_version = 1;
 
@@ -49,7 +49,7 @@ struct DecodedSiteMessage {
 
 /// Returns the MessagePack array [version, header, message]. Only a request to another site has ids in its header.
 Bytes encode_site_message(const SiteHeader& header, const SiteMessage& message, Version version = site_version);
-/// Does so in the newest version, for a reader that has this node's baselines.
+/// Does so in the newest version, for a reader that has the baselines of the message's dots.
 Bytes encode_compact_site_message(const SiteHeader& header, const SiteMessage& message);
 
 /// Returns the first version that has this kind of message.
@@ -57,5 +57,7 @@ Version first_version_of(const SiteMessage& message);
 /// Fails with `unsupported` for a later version, and otherwise like decode_message(). A message whose lists would take
 /// too much memory is malformed. Fails with `not_ready` for a baseline that `baselines` lacks.
 Result<DecodedSiteMessage> decode_site_message(BytesView bytes, const causal::Baselines* baselines = nullptr);
+/// Does so with the baselines of another site. The result refers to none, so its dots can be stored and passed on.
+Result<DecodedSiteMessage> decode_foreign_site_message(BytesView bytes, const causal::Baselines* baselines);
 
 }  // namespace starling::wire

@@ -8,7 +8,7 @@ namespace starling::wire {
 
 // --- site_messages.hpp ---
 
-auto fields(Of<SiteHeader> auto& m) { return std::tie(m.sink, m.source); }
+auto fields(Of<SiteHeader> auto& m) { return list(m.sink, m.source, since(2, m.baselines)); }
 auto fields(Of<ReplicaBoot> auto& m) { return std::tie(m.node, m.nonce); }
 auto fields(Of<PartitionRead> auto& m) { return std::tie(m.partition, m.since, m.after, m.replica, m.skip, m.resync); }
 auto fields(Of<PartitionPage> auto& m) {
@@ -151,6 +151,10 @@ constexpr MessageKind kind(Type<Relayed<SiteDigests>>) { return {38, "relayed_di
 auto fields(Of<Relayed<SiteDigests>> auto& m) { return std::tie(m.path, m.request); }
 constexpr MessageKind kind(Type<SiteCompared>) { return {39, "site_compared", 2}; }
 auto fields(Of<SiteCompared> auto& m) { return std::tie(m.resume, m.objection); }
+constexpr MessageKind kind(Type<SiteBaselinesReply>) { return {41, "site_baselines_reply", 2}; }
+auto fields(Of<SiteBaselinesReply> auto& m) { return std::tie(m.updates, m.digest); }
+constexpr MessageKind kind(Type<SiteBaselines>) { return {40, "site_baselines", 2}; }
+auto fields(Of<SiteBaselines> auto& m) { return std::tie(m.held); }
 constexpr MessageKind kind(Type<LinkProgressReply>) { return {33, "link_progress_reply"}; }
 auto fields(Of<LinkProgressReply> auto& m) { return list(m.now, m.partitions, m.problem, m.refused, since(2, m.key)); }
 constexpr MessageKind kind(Type<LinkProgress>) { return {32, "link_progress"}; }

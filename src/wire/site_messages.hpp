@@ -15,10 +15,13 @@
 /// source answers them for any partition. Each request names the type of its `Reply`; site_codec.hpp lists all kinds.
 namespace starling::wire {
 
-/// Comes with every request of another site.
+/// Comes with every message between sites. Only a request has the ids.
 struct SiteHeader {
-  ClusterId sink;
-  ClusterId source;  ///< zero while the sink does not know it yet
+  ClusterId sink{};
+  ClusterId source{};  ///< zero while the sink does not know it yet
+  /// A digest of the source's baselines: in a request of those that the sink has copied, and in a reply of all. A reply
+  /// names baselines only if the two are equal.
+  std::uint64_t baselines{};
 };
 
 /// One process of a node. Its `seen` only grows, and it loses no row unnoticed.

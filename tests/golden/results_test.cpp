@@ -328,7 +328,8 @@ void record_status(Recorder& record) {
       .links =
           {{"west", {}, cluster_id, {"west:1"}, "user", port::LinkStatus::State::down, false, 22, 23, 24, 25, "why"},
            {"search", port::LinkStatus::Direction::feed}},
-      .homes = {{"\xff", "west", true}, {std::nullopt, "here"}}};
+      .homes = {{"\xff", "west", true}, {std::nullopt, "here"}},
+      .age = port::Age{26, 27, 28}};
   record("cluster.status/bare", port::StatusReply{.upgrade_pending = true}, as<api::Status>);
   record("cluster.status/idle", port::StatusReply{.load = port::ClusterLoad()}, as<api::Status>);
   record("cluster.status/full", status, as<api::Status>);

@@ -533,6 +533,7 @@ TEST_CASE_FIXTURE(PullScene, "a source answers every damaged request, and goes o
       wire::SiteDigests{{}, format::encode_ranges({{Token{0}, Token{1000}}})},
       wire::Relayed<wire::SiteHello>{{ClusterId{1}}},
       wire::SiteCompared{1, "a loss"},
+      wire::SiteBaselines{{1, 2}},
       wire::SiteChanges{{{}, {PartitionId{1}, "position"}}},
       wire::ReplicaSurvey{{{}}}};
   std::size_t unanswered = 0;

@@ -29,8 +29,8 @@ causal::VersionVector context_to_share(std::span<const Record> block) {
 bool has_long_contexts(std::span<const Record> block) { return context_to_share(block).size() >= long_context_entries; }
 
 std::vector<Record> share_contexts(std::span<const Record> block) {
-  const Bytes update = causal::encode(
-      causal::BaselineUpdate{{}, {{.partition = {}, .generation = 1, .raised = context_to_share(block)}}});
+  const Bytes update =
+      causal::encode(causal::BaselineUpdate{{}, {{.series = {}, .generation = 1, .raised = context_to_share(block)}}});
   causal::Baselines baselines;
   baselines.add(update).value();
   const causal::BaselinePtr baseline = baselines.find(baselines.latest({}, {}).name);

@@ -243,6 +243,18 @@ struct CollectionSize : Map {
   }
 };
 
+/// What replaced nodes and crashes have left in the answering node's partitions. It is up to ten seconds old.
+struct Age : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("actors", Number, always, "0.7.0", from.actors, to.actors,
+          "The number of writers, present and former, of the partition that has had the most");
+    FIELD("context_entries", Number, always, "0.7.0", from.context_entries, to.context_entries,
+          "How many of them a context lists at most. Each takes up to ten bytes");
+    FIELD("baseline_bytes", Number, always, "0.7.0", from.baseline_bytes, to.baseline_bytes,
+          "The size of the records that keep the others out of contexts");
+  }
+};
+
 /// The cluster's health, as the answering node sees it.
 struct Status : Map {
   static void fields(auto& visit, const auto& from, auto& to) {
@@ -288,6 +300,7 @@ struct Status : Map {
           "The links from and to other sites, and the consumers of the change feed");
     FIELD("homes", Array<Home>, unless_empty, "0.6.0", from.homes, to.homes,
           "The homes of atomic keys, if there are other sites");
+    FIELD("age", Age, if_set, "0.7.0", from.age, to.age, "Absent without a ring");
   }
 };
 

@@ -128,6 +128,7 @@ void Reader::take_pages(Call call, wire::SiteReadReply reply) {
     const auto asked = call.asked.extract(page.partition);
     if (!asked) continue;
     restore_known_actors(page, asked.mapped().since);
+    page.seen.rebase(asked.mapped().since.base().baseline());  // for the messages to this site's replicas
     const auto& partition = asked.mapped().partition;
     Bytes error_key = std::move(page.error_key);
     if (const auto added = batch.add(partition, std::move(page)); !added)

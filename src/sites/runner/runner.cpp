@@ -34,7 +34,7 @@ Result<Bytes> encode_for_member(const wire::SiteMessage& message, wire::Version 
   return fail(ErrorCode::invalid, fmt::format("{} bytes are too many for one message between nodes", payload.size()));
 }
 
-Result<wire::SiteMessage> message_in(BytesView payload, const causal::Baselines* baselines = nullptr) {
+Result<wire::SiteMessage> message_in(BytesView payload, const causal::Baselines* baselines) {
   auto decoded = wire::decode_site_message(payload, baselines);
   if (!decoded) return std::unexpected(std::move(decoded.error()));
   return std::move(decoded->message);
@@ -186,6 +186,7 @@ void Runner::poll() {
     return one.timeout.has_elapsed(one.node, view(), out());
   };
   fail_questions(is_overdue, "a replica has not answered in time");
+  std::erase_if(source_baselines_, [this](const auto& one) { return !ring().policy().sites.find_link(one.first); });
 }
 
 // --- Other sites ---
@@ -210,31 +211,54 @@ void Runner::start_call(port::SiteRoute route, const wire::SiteMessage& request,
                         OnMessage then) {
   const ClusterId source = route.endpoint.cluster;
   const DeltaSender::Series series{source, request.index(), route.wait > Duration()};
-  Bytes full = wire::encode_site_message({ring().cluster(), source}, request, version);
+  std::shared_ptr<SourceBaselines> baselines;
+  if (version == wire::site_version && source && ring().policy().sites.find_link(source) != nullptr) {
+    auto& known = source_baselines_[source];
+    baselines = known = known ? known : std::make_shared<SourceBaselines>();
+  }
+  const wire::SiteHeader header{ring().cluster(), source};
+  Bytes full = baselines ? baselines->encode(header, request) : wire::encode_site_message(header, request, version);
   Bytes shortened = deltas_.shorten(series, full);
   const OnMessage finish = [this, series, full, then = std::move(then)](Result<wire::SiteMessage> reply) {
     if (reply) deltas_.on_answered(series, full);
+    if (!reply && reply.error().code == unknown_baseline) {
+      source_baselines_.erase(series.site);
+      reply.error().code = ErrorCode::unavailable;  // so the caller tries again
+    }
     then(std::move(reply));
   };
-  send_call(route, std::move(shortened), [this, route, full, finish](Result<wire::SiteMessage> reply) {
-    if (!reply && reply.error().code == unknown_base) return send_call(route, full, finish);
+  const auto repeat_in_full = [this, route, baselines, full, finish](Result<wire::SiteMessage> reply) {
+    if (!reply && reply.error().code == unknown_base) return send_call({route, baselines, finish}, full);
     finish(std::move(reply));
-  });
+  };
+  send_call({route, baselines, repeat_in_full}, std::move(shortened));
 }
 
-void Runner::send_call(port::SiteRoute route, Bytes payload, OnMessage then) {
+void Runner::send_call(Call call, Bytes payload) {
   const port::Ticket ticket = tickets_.next();
-  calls_.emplace(ticket, std::move(then));
-  out().add(port::SiteCall{ticket, std::move(route), std::move(payload)});
+  out().add(port::SiteCall{ticket, call.route, std::move(payload)});
+  calls_.emplace(ticket, std::move(call));
 }
 
 void Runner::on_answer(port::SiteAnswer answer) {
-  const auto call = calls_.extract(answer.ticket);
-  if (!call) return;
-  auto message = answer.payload ? message_in(*answer.payload) : std::unexpected(std::move(answer.payload.error()));
+  const auto open = calls_.extract(answer.ticket);
+  if (!open) return;
+  const Call& call = open.mapped();
+  Result<wire::SiteMessage> message = answer.payload.and_then([&](const Bytes& payload) {
+    auto decoded = call.baselines ? call.baselines->decode(payload) : wire::decode_site_message(payload);
+    if (decoded && call.baselines) fetch_baselines(call, decoded->header.baselines);
+    return std::move(decoded).transform([](wire::DecodedSiteMessage&& one) { return std::move(one.message); });
+  });
   answer.payload = Bytes();
   tame_texts(message);
-  call.mapped()(std::move(message));
+  call.then(std::move(message));
+}
+
+void Runner::fetch_baselines(const Call& answered, std::uint64_t digest) {
+  auto request = answered.baselines->next_fetch(digest);
+  if (!request) return;
+  call({answered.route.endpoint}, answered.route.endpoint.cluster, *std::move(request),
+       std::bind_front(&SourceBaselines::on_fetched, answered.baselines));
 }
 
 }  // namespace starling::sites

@@ -3,12 +3,14 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 
 #include "flow/timeout.hpp"
 #include "port/step.hpp"
 #include "sites/runner/callback.hpp"
 #include "sites/runner/request_delta.hpp"
+#include "sites/runner/source_baselines.hpp"
 #include "wire/site_codec.hpp"
 
 namespace starling::sites {
@@ -86,13 +88,19 @@ class Runner {
     flow::Timeout timeout;
     OnMessage then;
   };
+  struct Call {
+    port::SiteRoute route;
+    std::shared_ptr<SourceBaselines> baselines;  ///< null if the messages name none
+    OnMessage then;
+  };
 
   void start_store(storage::Command command, Callback<storage::Answer> then);
   void start_request(port::ClientRequest request, Callback<port::ClientReply> then);
   void start_ask(NodeId node, wire::SiteMessage request, OnMessage then, Duration wait);
   void start_call(port::SiteRoute route, ClusterId source, const wire::SiteMessage& request, OnMessage then);
   void start_call(port::SiteRoute route, const wire::SiteMessage& request, wire::Version version, OnMessage then);
-  void send_call(port::SiteRoute route, Bytes payload, OnMessage then);
+  void send_call(Call call, Bytes payload);
+  void fetch_baselines(const Call& answered, std::uint64_t digest);
   void answer_soon(OnMessage then, Result<wire::SiteMessage> reply);
   void fail_questions(const std::function<bool(Question&)>& has_failed, const char* why);
 
@@ -110,8 +118,9 @@ class Runner {
   std::map<port::Ticket, port::ClientRequest> queued_requests_;
   std::map<port::ClientToken, Callback<port::ClientReply>> requests_;
   std::map<wire::RequestId, Question> questions_;
-  std::map<port::Ticket, OnMessage> calls_;
+  std::map<port::Ticket, Call> calls_;
   DeltaSender deltas_;
+  std::map<ClusterId, std::shared_ptr<SourceBaselines>> source_baselines_;  ///< of the links
   std::map<ClusterId, Instant> older_until_;  ///< the sites that have lately refused the newest version
 };
 

@@ -248,6 +248,7 @@ void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::Si
 }
 
 void omit_known_actors(wire::PartitionPage& page, const causal::Seen& since) {
+  if (page.seen.base().baseline()) return;
   const auto known = since.actors().first(std::min(since.actors().size(), known_actors_max));
   const causal::Seen full = std::exchange(page.seen, {});
   for (const causal::Seen::Entry& entry : full.actors()) {

@@ -11,7 +11,7 @@ void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::Si
                    Callback<wire::SiteReadReply> then);
 
 /// Shortens the page's `seen` by the actors that have the same dots in its read's `since`. A page often has only one
-/// row, whereas a partition gains actors with each crash and ring change.
+/// row. A `seen` that has a baseline is short already, and stays as it is.
 void omit_known_actors(wire::PartitionPage& page, const causal::Seen& since);
 /// Undoes omit_known_actors().
 void restore_known_actors(wire::PartitionPage& page, const causal::Seen& since);

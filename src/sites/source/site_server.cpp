@@ -13,7 +13,8 @@ constexpr std::size_t site_requests_max = 4096;
 bool is_introduction(const wire::SiteMessage& request) {
   const auto is_one = []<class T>(const T&) {
     return port::OneOf<T, wire::SiteHello, wire::SiteHomes, wire::AtomicBuckets, wire::SiteDigests,
-                       wire::Relayed<wire::SiteHello>, wire::Relayed<wire::SiteDigests>, wire::SiteCompared>;
+                       wire::Relayed<wire::SiteHello>, wire::Relayed<wire::SiteDigests>, wire::SiteCompared,
+                       wire::SiteBaselines>;
   };
   return std::visit(is_one, request);
 }
@@ -68,7 +69,9 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
     return answer(client, fail(ErrorCode::overloaded, "the node serves too many requests of links: try again"));
   const auto payload = deltas_.expand(request.payload);
   if (!payload) return answer(client, std::unexpected(payload.error()));
-  auto decoded = wire::decode_site_message(*payload);
+  auto decoded = wire::decode_site_message(*payload, runner_.view().baselines);
+  if (!decoded && decoded.error().code == ErrorCode::not_ready)
+    return answer(client, fail(unknown_baseline, "the other site lacks a baseline that it has had"));
   if (!decoded) return answer(client, std::unexpected(decoded.error()));
   const auto caller = identify_caller(runner_.ring(), *decoded, request.requester);
   if (!caller) return answer(client, std::unexpected(caller.error()));
@@ -87,10 +90,11 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
                            fmt::format("resumes {} without a comparison, because it runs release 0.6.0", known->name));
   }
   // A poll that was waiting when its link was paused or removed must not carry later writes.
-  const auto on_handled = [this, client, site = caller->site, is_open_to_all,
-                           version = decoded->version](const Result<wire::SiteMessage>& reply) {
+  const auto on_handled = [this, client, site = caller->site, is_open_to_all, version = decoded->version,
+                           baselines = decoded->header.baselines](const Result<wire::SiteMessage>& reply) {
     const ring::Consumer* consumer = runner_.ring().policy().sites.find_consumer(site);
-    if (is_open_to_all || (consumer != nullptr && consumer->is_served())) return answer(client, reply, version);
+    if (is_open_to_all || (consumer != nullptr && consumer->is_served()))
+      return answer(client, reply, version, baselines);
     answer(client, fail(ErrorCode::unavailable, "the other site has just paused or removed the link"));
   };
   handlers_.handle(*caller, std::move(decoded->message), on_handled);
@@ -109,10 +113,14 @@ void SiteServer::on_stop() {
     answer(*unanswered_.begin(), fail(ErrorCode::not_ready, "the node is stopping; ask another node"));
 }
 
-void SiteServer::answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version) {
+void SiteServer::answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version,
+                        std::uint64_t baselines) {
   if (unanswered_.erase(client) == 0) return;
   if (!reply) return runner_.out().answer(client, port::Failure{reply.error()});
-  runner_.out().answer(client, port::SiteReply{wire::encode_site_message({}, *reply, version)});
+  const wire::SiteHeader header{.baselines = runner_.view().baselines->digest()};
+  const bool is_compact = baselines != 0 && baselines == header.baselines;
+  runner_.out().answer(client, port::SiteReply{is_compact ? wire::encode_compact_site_message(header, *reply)
+                                                          : wire::encode_site_message(header, *reply, version)});
 }
 
 }  // namespace starling::sites

@@ -39,7 +39,9 @@ class SiteServer {
   void on_stop();
 
  private:
-  void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version = {});
+  /// `version` and `baselines` are those of the request.
+  void answer(port::ClientToken client, const Result<wire::SiteMessage>& reply, wire::Version version = {},
+              std::uint64_t baselines = 0);
   /// Begins a change that lets the consumer be served again. Returns false if one is under way already.
   bool change(const ring::Consumer& consumer, ring::SitesChange::Kind kind);
 

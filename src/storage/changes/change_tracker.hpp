@@ -90,6 +90,11 @@ class ChangeTracker {
   /// Returns whether that holds for reaped_ms().
   bool take_unsaved_time() { return std::exchange(saved_reaped_ms_, reaped_ms_) != reaped_ms_; }
 
+  /// Lets the partition's bound with this index in `reaped_bounds` refer to the baseline. No value changes.
+  void rebase(PartitionId partition, std::size_t bound, const causal::BaselinePtr& baseline) {
+    (states_[partition].reaped.*reaped_bounds.at(bound)).rebase(baseline);
+  }
+
   // --- Events ---
 
   /// Returns whether on_row_written() is needed.

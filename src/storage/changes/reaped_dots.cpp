@@ -1,21 +1,11 @@
 #include "storage/changes/reaped_dots.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/byte_stream.hpp"
-#include "causal/codec.hpp"
 
 namespace starling::storage {
-namespace {
-
-/// In the order of their encoding.
-constexpr std::array reaped_bounds{&ReapedDots::items,    &ReapedDots::plain,     &ReapedDots::registers,
-                                   &ReapedDots::internal, &ReapedDots::for_sites, &ReapedDots::imported,
-                                   &ReapedDots::resynced};
-
-}  // namespace
 
 ReapedDots ReapedDots::all_of(const causal::Seen& seen) {
   const causal::VersionVector all = seen.maxima();
@@ -49,17 +39,17 @@ causal::VersionVector ReapedDots::of_links() const {
 Bytes encode(const ReapedDots& reaped) {
   Bytes bytes;
   for (const auto bound : reaped_bounds) {
-    const Bytes encoded = causal::encode(reaped.*bound);
+    const Bytes encoded = causal::encode_compact(reaped.*bound);
     bytes += encode_varint(encoded.size()) + encoded;
   }
   return bytes;
 }
 
-Result<ReapedDots> decode_reaped_dots(BytesView bytes) {
+Result<ReapedDots> decode_reaped_dots(BytesView bytes, const causal::Baselines* baselines) {
   ByteReader in(bytes);
   ReapedDots reaped;
   for (const auto bound : reaped_bounds) {
-    auto decoded = causal::decode_version_vector(in.sized_bytes());
+    auto decoded = causal::decode_version_vector(in.sized_bytes(), baselines);
     if (!decoded) return std::unexpected(std::move(decoded.error()));
     reaped.*bound = *std::move(decoded);
   }

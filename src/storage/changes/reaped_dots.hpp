@@ -1,7 +1,10 @@
 #pragma once
 
+#include <array>
+
 #include "base/bytes.hpp"
 #include "base/error.hpp"
+#include "causal/codec.hpp"
 #include "causal/seen.hpp"
 #include "format/reserved_bucket.hpp"
 
@@ -34,7 +37,13 @@ struct ReapedDots {
   friend bool operator==(const ReapedDots&, const ReapedDots&) = default;
 };
 
+/// In the order of their encoding, and of their series of baselines.
+inline constexpr std::array reaped_bounds{&ReapedDots::items,    &ReapedDots::plain,     &ReapedDots::registers,
+                                          &ReapedDots::internal, &ReapedDots::for_sites, &ReapedDots::imported,
+                                          &ReapedDots::resynced};
+
+/// The encoding is compact (causal/codec.hpp).
 Bytes encode(const ReapedDots& reaped);
-Result<ReapedDots> decode_reaped_dots(BytesView bytes);
+Result<ReapedDots> decode_reaped_dots(BytesView bytes, const causal::Baselines* baselines);
 
 }  // namespace starling::storage

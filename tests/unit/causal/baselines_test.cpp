@@ -22,7 +22,7 @@ VersionVector of_former_actors() {
 }
 
 Bytes update_of(std::uint64_t generation, std::uint64_t parent, VersionVector raised) {
-  return encode(BaselineUpdate{baselines_cluster, {{{0}, generation, parent, std::move(raised)}}});
+  return encode(BaselineUpdate{baselines_cluster, {{{}, generation, parent, std::move(raised)}}});
 }
 
 /// Two generations of one partition.
@@ -34,7 +34,7 @@ struct TwoBaselines {
   BaselinePtr add(Bytes update) {
     REQUIRE(all.add(update));
     updates.push_back(std::move(update));
-    return all.find(all.latest(baselines_cluster, {0}).name);
+    return all.find(all.latest(baselines_cluster, {}).name);
   }
 
   /// Returns a plain vector that is anything from close to the baselines to far from them, and the same with one.
@@ -121,7 +121,7 @@ TEST_CASE("a baseline that is missing is never guessed") {
   for (int times = 0; times < 2; ++times) REQUIRE(late.add(baselines.updates[0]));
   CHECK(decode_version_vector(bytes, &late).value() == vector);
   CHECK(late.digest() == baselines.all.digest());
-  CHECK(late.latest(baselines_cluster, {0}) == baselines.all.latest(baselines_cluster, {0}));
+  CHECK(late.latest(baselines_cluster, {}) == baselines.all.latest(baselines_cluster, {}));
 }
 
 TEST_CASE("a changed or shortened compact encoding is refused, or is a valid vector") {

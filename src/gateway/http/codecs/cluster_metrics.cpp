@@ -65,6 +65,16 @@ void append_link_metrics(std::vector<Metric>& metrics, const std::vector<port::L
                                 std::ranges::any_of(links, &port::LinkStatus::has_discarded) ? 1 : 0));
 }
 
+void append_age_metrics(std::vector<Metric>& metrics, const port::Age& age) {
+  metrics.push_back(port::gauge("starling_actors", "Present and former writers of the partition that has had the most.",
+                                number(age.actors)));
+  metrics.push_back(port::gauge("starling_context_entries", "Actors that the largest context of this node lists.",
+                                number(age.context_entries)));
+  metrics.push_back(port::gauge("starling_baseline_bytes",
+                                "Size of the records that keep former actors out of contexts.",
+                                number(age.baseline_bytes)));
+}
+
 std::string name_of_peer(const RepairStatusReply::Peer& peer) {
   return peer.name.empty() ? to_string(peer.node) : peer.name;
 }
@@ -90,6 +100,7 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
   if (status.backup_age_ms)
     metrics.push_back(port::gauge("starling_backup_age_seconds", "Time since the last complete backup began.",
                                   number(*status.backup_age_ms) / 1000));
+  if (status.age) append_age_metrics(metrics, *status.age);
   if (!status.links.empty()) append_link_metrics(metrics, status.links);
   if (!status.homes.empty())
     metrics.push_back(port::gauge("starling_homes_moving",
