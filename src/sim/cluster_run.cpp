@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "sim/faults/age.hpp"
 #include "sim/trial_cluster.hpp"
 #include "sim/world/connection.hpp"
 #include "sim/world/rings.hpp"
@@ -81,6 +82,7 @@ void ClusterRun::found() {
   world_.retire(spare_);
   for (const HostIndex reserve : reserves_) world_.retire(reserve);
   found_cluster(world_, config_, setting_);
+  if (config_.aged) make_old(world_, Random(~config_.seed * 163));
   if (setting_.atomic && setting_.collections && config_.seed % 2 == 1) atomics_.use_items();
   poll();
 }

@@ -12,6 +12,7 @@
 #include "ring/ring.hpp"
 #include "sim/check/convergence.hpp"
 #include "sim/check/history.hpp"
+#include "sim/faults/age.hpp"
 #include "sim/workloads/fetch_clients.hpp"
 #include "sim/workloads/file_clients.hpp"
 #include "sim/world/keys.hpp"
@@ -77,8 +78,8 @@ class Dumping {
         std::erase_if(row.object.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
         root += storage::share_of(row.key.token, row.object).sum;
         const BytesView bucket = row.key.bucket();
-        if (bucket == FileClients::bucket || bucket == FetchClients::bucket || keeps_discarded_write(row.key) ||
-            !ring::holds_plain_values(row.key.kind)) {
+        if (bucket == FileClients::bucket || bucket == FetchClients::bucket || bucket == restored_bucket ||
+            keeps_discarded_write(row.key) || !ring::holds_plain_values(row.key.kind)) {
           files += storage::share_of(row.key.token, row.object).sum;
           continue;
         }

@@ -13,6 +13,7 @@
 #include "sim/pressure.hpp"
 #include "sim/scaling.hpp"
 #include "sim/trial_cluster.hpp"
+#include "sim/young_size.hpp"
 
 namespace starling::sim {
 
@@ -32,8 +33,10 @@ class Trial {
     if (!is_sound()) return std::move(result_);
     break_things();
     recover();
+    const bool has_recovered = is_sound();
     conclude();
     count();
+    if (config_.aged && has_recovered && is_sound()) demand_young_size();
     return std::move(result_);
   }
 
@@ -186,6 +189,15 @@ class Trial {
     if (is_sound()) result_.story = story;
     result_.coverage.add(verdict.coverage);
     std::ranges::move(verdict.take(), std::back_inserter(result_.violations));
+  }
+
+  void demand_young_size() {
+    std::vector<World*> worlds;
+    for (ClusterRun& cluster : clusters_) worlds.push_back(&cluster.world());
+    const bool has_lost_data = !worlds_.linkage().rollbacks.empty() ||
+                               std::ranges::any_of(worlds, [](World* one) { return !one->losses().empty(); });
+    if (auto violation = check_young_size(worlds, has_lost_data, result_.coverage))
+      result_.violations.push_back(*std::move(violation));
   }
 
   std::string rows_of(std::size_t key) const {

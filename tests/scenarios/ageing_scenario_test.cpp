@@ -3,7 +3,11 @@
 
 #include "histories/aged_scene.hpp"
 #include "histories/histories.hpp"
+#include "sim/faults/age.hpp"
 #include "sim/mutants.hpp"
+#include "sim/young_size.hpp"
+#include "sites_scene.hpp"
+#include "support/known_fault.hpp"
 
 using namespace starling;
 using namespace starling::sim;
@@ -135,4 +139,133 @@ TEST_CASE("a cluster that has aged under the last release gets its first baselin
   CHECK(4 * scene.read(0).context.size() < saved.size());
   scene.write(1, {.value = "new", .context = saved});
   CHECK(scene.values(2, all_replicas) == Values{"new"});
+}
+
+TEST_CASE("the status tells a cluster's age, and warns of large contexts until the upgrade is finished") {
+  node::Config old{.partitions = 1};
+  old.speaks = 6;
+  AgedScene scene(3, old);
+  Random random(1);
+  const auto status = [&] { return scene.ask<port::StatusReply>(0, port::StatusRequest{}); };
+  const auto warns_of = [&](std::string_view words) {
+    return std::ranges::any_of(status().warnings, [&](const std::string& one) { return one.contains(words); });
+  };
+  add_former_actors(scene.world, random, 150);
+  for (HostIndex host = 0; host < 3; ++host) {
+    scene.world.host(host).kill();
+    scene.world.host(host).pin_newest_release();
+    scene.heal();
+  }
+  scene.world.run_for(15s);
+  CHECK(status().age.value().context_entries == 150);
+  CHECK(warns_of("contexts list up to 150 actors"));
+
+  scene.world.ask(0, port::PolicyRequest{{.kind = ring::PolicyChange::Kind::finish_upgrade}});
+  scene.world.run_for(15s);
+  CHECK(status().age.value().actors == 150);
+  CHECK(status().age.value().context_entries == 0);
+  CHECK(status().age.value().baseline_bytes > 1500);
+  CHECK_FALSE(warns_of("actors"));
+
+  add_former_actors(scene.world, random, 1850);
+  scene.world.run_for(15s);
+  CHECK(warns_of("a partition has had 2000 actors"));
+}
+
+TEST_CASE("a replica that catches up gets no former actors") {
+  AgedScene scene(3, {.partitions = 1});
+  Random random(1);
+  add_former_actors(scene.world, random, 300);
+  scene.world.run_for(15s);
+  std::size_t largest = 0;
+  scene.world.host(2).misses = [&](const wire::Message& message) {
+    if (const auto* page = std::get_if<wire::PullReply>(&message))
+      largest = std::max(largest, page->seen.size() + page->reaped.size());
+    return std::holds_alternative<wire::MergeRequest>(message);
+  };
+  scene.write(0, {.value = "missed"});
+  scene.world.ask(2, port::RepairNowRequest{});
+  REQUIRE(scene.world.run_until([&] { return scene.row(2).live(); }, 60s));
+  CHECK(largest > 0);
+  CHECK(largest < 100);
+}
+
+TEST_CASE("deleting everything leaves no row") {
+  AgedScene scene(3, {.partitions = 1});
+  const HostIndex first = scene.owners[0];
+  scene.world.host(first).disk().announce_restores();
+  const DirectoryCopy empty = scene.world.host(first).disk().copy();
+  bool has_lost_data = false;
+  SUBCASE("of an intact cluster") { scene.write(first, {.value = "v"}); }
+  SUBCASE("after a write was lost") {
+    for (const HostIndex other : {scene.owners[1], scene.owners[2]})
+      scene.world.host(other).misses = [](const wire::Message& message) {
+        const auto* merge = std::get_if<wire::MergeRequest>(&message);
+        return merge != nullptr && merge->object.contains("lost");
+      };
+    const ring::Key other_key = ring::Key::make("", "other").value();
+    scene.world.ask(first, port::PutRequest{.key = other_key, .value = "lost", .w = one_replica});
+    scene.write(first, {.value = "v", .w = all_replicas});
+    scene.world.host(first).kill();
+    scene.world.host(first).disk().restore(empty);
+    scene.start(first);
+    has_lost_data = true;
+  }
+  Coverage coverage;
+  const auto violation = check_young_size(std::array{&scene.world}, has_lost_data, coverage);
+  CHECK_FALSE(violation);
+  const bool is_empty = coverage.rules.at("young size").judged == 1;
+  if (has_lost_data)
+    check_known_fault("a key that was written after a lost write keeps a row for its context", is_empty);
+  else
+    CHECK(is_empty);
+}
+
+namespace {
+
+/// Two sites with links in both directions.
+struct AgedSites : SitesScene {
+  explicit AgedSites(std::size_t actors) {
+    add_former_actors(world(0), random, actors);
+    link_all();
+    run_for(30s);
+  }
+  /// Returns the bytes between the sites for some writes at each.
+  std::uint64_t traffic() {
+    const auto sent = [this] { return wan().bytes_sent({0, 1}) + wan().bytes_sent({1, 0}); };
+    const std::uint64_t before = sent();
+    for (std::size_t key = 0; key < 40; ++key) {
+      put(key % 2, key);
+      run_for(200ms);
+    }
+    wait_all();
+    return sent() - before;
+  }
+
+  Random random{1};
+};
+
+}  // namespace
+
+TEST_CASE("the traffic between sites does not grow with their age") {
+  AgedSites young(0), old(1000);
+  // The first writes add actors. Until a sink has fetched their baseline, its source's replies are plain.
+  for (AgedSites* sites : {&young, &old}) sites->traffic();
+  CHECK(old.traffic() < young.traffic() * 6 / 5);
+  CHECK(old.problems() == "");
+}
+
+TEST_CASE("a link goes on after a rollback has taken baselines of its source") {
+  AgedSites scene(10);
+  const auto snapshot = scene.snapshot(0);
+  add_former_actors(scene.world(1), scene.random, 100);
+  scene.run_for(30s);
+  scene.isolate(0);
+  scene.roll_back(snapshot);
+  scene.run_for(10s);
+  const OpId value = scene.put(0, 1);
+  scene.mend({1, 0});
+  scene.mend({0, 1});
+  REQUIRE(scene.wait({0, 1}));
+  CHECK(scene.get(1, 1).values == std::set{value});
 }

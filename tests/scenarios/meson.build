@@ -56,6 +56,7 @@ further_suites = {'linked sites': 'sites', 'feed readers': 'feed'}
 foreach name, arguments : {
   'all options': ['--seed', '1001', '--seeds', '100', '--all-options'],
   'linked sites': ['--seed', '101', '--seeds', '10', '--sites'],
+  'aged clusters': ['--seeds', '10', '--aged'],
   'pressure': ['--seed', '101', '--seeds', '30', '--pressure'],
   'scaling': ['--seeds', '40', '--scaling'],
   'maintenance': ['--seeds', '30', '--maintenance'],

@@ -23,6 +23,13 @@ TEST_CASE("restores: deleted keys are freed, in every mode and with any number o
     }
 }
 
+TEST_CASE("restores: so is a key beside a partition that was never written") {
+  RestoreScene scene(4, 1);
+  scene.fill(1);
+  REQUIRE(scene.restore(scene.back_up()));
+  CHECK(scene.rows_left_after_deleting(1) == 0);
+}
+
 TEST_CASE("restores: of a backup under load, only the keys written meanwhile wait for the next one") {
   RestoreScene scene;
   scene.fill(restored_keys);
@@ -132,12 +139,10 @@ TEST_CASE("restores: a backup of a closed selection deletes no value that it nev
   SUBCASE("by a delete") { scene.erase(RestoreScene::target, 7); }
   const ring::Key key = RestoreScene::numbered(7);
   const auto read = scene.request<port::BackupReply>(RestoreScene::target, port::BackupGetRequest{key});
-  const backup::SavedKey saved{key.bytes, backup::decode_state(read.value().items.at(0).states).value(), {}};
+  const auto saved = std::make_shared<MemoryBackup>();
+  saved->keys.push_back({key.bytes, backup::decode_state(read.value().items.at(0).states).value(), {}});
 
-  BackupClient original = scene.client(RestoreScene::source);
-  const backup::RecordSource no_chunks;
-  CHECK_FALSE(scene.await<backup::Fate>(
-      [&](auto then) { backup::restore_key(original, no_chunks, saved, {}, then, {.foreign_id = 1}); }));
+  CHECK_FALSE(restore_into(scene.world(RestoreScene::source), {saved}));
   CHECK(scene.contents(RestoreScene::source, restored_keys).at(key.bytes) == std::vector<Bytes>{"second"});
 }
 

@@ -112,6 +112,8 @@ void add_what(CLI::App& app, Plan& plan) {
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--machines", plan.machines, "Run 6 to 9 nodes on 3 or 4 machines, which also fail and join as a whole")
       ->excludes("--pressure", "--all-options", "--scaling");
+  app.add_flag("--aged", plan.aged, "Begin with hundreds of former actors and members, or with a restore")
+      ->excludes("--pressure", "--scaling");
   app.add_flag("--feed", plan.feed, "Add a reader that keeps a copy of the cluster by its change feed")
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--sites", plan.sites, "Run two or three linked clusters, with faults within and between them")

@@ -50,6 +50,7 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed, std::uint64_t of_schedule) c
                           .machines = machines,
                           .http = http,
                           .feed = feed,
+                          .aged = aged,
                           .sites = sites,
                           .only = only,
                           .stop_after = stop_after,
@@ -81,6 +82,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.machines) command += " --machines";
   if (trial.sites) command += " --sites";
   if (trial.feed) command += " --feed";
+  if (trial.aged) command += " --aged";
   if (trial.http) command += " --http";
   if (trial.pressure) command += " --pressure";
   if (trial.scaling) command += " --scaling";

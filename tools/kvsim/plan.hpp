@@ -37,6 +37,7 @@ struct Plan {
   bool scaling{};
   bool machines{};
   bool feed{};
+  bool aged{};
   bool sites{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;

@@ -37,6 +37,7 @@ enum class Exemption : std::uint8_t {
   replica_down,
   storage_failure,
   duplicate_node,
+  lost_dot,
 };
 
 struct ExemptionRow {
@@ -89,6 +90,8 @@ inline constexpr auto exemption_table = std::to_array<ExemptionRow>({
     {Exemption::replica_down, "replica_down", "once all its replicas are up and none is moving"},
     {Exemption::storage_failure, "storage_failure", "A node exits by itself only if its storage fails or is damaged"},
     {Exemption::duplicate_node, "duplicate_node", "or if it hears of another process with its identity"},
+    {Exemption::lost_dot, "lost_dot",
+     "A key that was written just before a node lost data can keep a small row for good."},
 });
 
 constexpr std::string_view name_of(Exemption exemption) {

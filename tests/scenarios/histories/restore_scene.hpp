@@ -3,17 +3,13 @@
 #include <map>
 
 #include "../sites_scene.hpp"
-#include "backup/core/history_closing.hpp"
-#include "backup/core/partition_backup.hpp"
-#include "causal/visibility.hpp"
-#include "sim/workloads/backup_client.hpp"
-#include "sim/world/connection.hpp"
+#include "sim/workloads/whole_backups.hpp"
 
 namespace starling::sim {
 
 /// Two clusters with default settings but for their partitions. Site 0 is backed up, and restored into site 1.
 struct RestoreScene : SitesScene {
-  using Backup = std::vector<std::shared_ptr<MemoryBackup>>;  ///< by partition
+  using Backup = WholeBackup;
   using Contents = std::map<Bytes, std::vector<Bytes>>;
   static constexpr SiteIndex source = 0, target = 1;
 
@@ -26,7 +22,6 @@ struct RestoreScene : SitesScene {
     config.node.partitions = partitions;
     return config;
   }
-  std::uint32_t partitions(SiteIndex at) { return world(at).config().node.partitions.value(); }
 
   static ring::Key numbered(std::size_t number) { return ring::Key::make("", std::to_string(number)).value(); }
   void set(SiteIndex at, std::size_t key, const Bytes& value) {
@@ -43,69 +38,14 @@ struct RestoreScene : SitesScene {
       for (std::size_t key = 0; key < keys; ++key) set(source, key, value);
   }
 
-  BackupClient client(SiteIndex at) {
-    const auto submit = [this, at](const gateway::Operation& operation, const auto& then) {
-      call(world(at).host(0), operation, [then](std::optional<Results> results) { then(results.value().outcome); });
-    };
-    return {submit, [] { return WallTime(); }};
+  Backup back_up(const Backup& base = {}, const std::function<void()>& between = {}) {
+    return sim::back_up(world(source), base, between);
   }
-  /// Runs one asynchronous step to its end.
-  template <class T>
-  api::Result<T> await(const auto& start) {
-    std::optional<api::Result<T>> result;
-    start([&](api::Result<T> got) { result = std::move(got); });
-    ensure(run_until([&] { return result.has_value(); }, 30s), "a step ends");
-    return *std::move(result);
-  }
-
-  /// Calls `between` after each page.
-  Backup back_up(
-      const Backup& base = {}, const std::function<void()>& between = [] {}) {
-    BackupClient cluster = client(source);
-    Backup saved;
-    for (std::uint32_t partition = 0; partition < partitions(source); ++partition) {
-      const auto older = base.empty() ? nullptr : base[partition];
-      saved.push_back(std::make_shared<MemoryBackup>(older));
-      backup::PartitionBackup reader(cluster, partition, older ? std::optional(older->index) : std::nullopt, {}, true);
-      for (; !reader.done(); between())
-        saved.back()->add(await<backup::PartitionBackup::Block>([&](auto then) { reader.next(then); }).value());
-    }
-    return saved;
-  }
-
-  api::Result<void> run_closing(backup::HistoryClosing closing) {
-    while (!closing.done())
-      if (auto step = await<void>([&](auto then) { closing.next(then); }); !step) return step;
-    return {};
-  }
-  /// Restores the keys that `selects`, or else all. Returns the first error, also of the closing.
   api::Result<void> restore(const Backup& saved, backup::RestoreMode mode = {},
                             const std::function<bool(BytesView)>& selects = {}) {
-    BackupClient cluster = client(target);
-    backup::RestoredHistory restored(partitions(source), partitions(target), !selects);
-    for (std::uint32_t partition = 0; partition < saved.size(); ++partition) {
-      if (saved[partition]->clock) restored.add_clock(partition, *saved[partition]->clock);
-      for (const backup::SavedKey& key : saved[partition]->keys) {
-        if (selects && !selects(key.key)) continue;
-        const auto fate = await<backup::Fate>([&](auto then) {
-          backup::restore_key(cluster, saved[partition]->source, key, {mode}, then, {.foreign_id = 1});
-        });
-        if (!fate) return fate.error();
-        restored.add_key(key.key, causal::live_dots(key.state), *fate);
-      }
-    }
-    for (std::uint32_t partition = 0; partition < partitions(target); ++partition)
-      if (auto one = restored.take(partition))
-        if (auto closed = run_closing({cluster, partition, *std::move(one)}); !closed) return closed;
-    return {};
+    return restore_into(world(target), saved, mode, selects);
   }
-  /// Acts as `kvcli restore --close`.
-  api::Result<void> close_for_good() {
-    BackupClient cluster = client(target);
-    for (std::uint32_t partition = 0; partition < partitions(target); ++partition)
-      if (auto closed = run_closing({cluster, partition}); !closed) return closed;
-    return {};
-  }
+  api::Result<void> close_for_good() { return sim::close_for_good(world(target)); }
 
   Contents contents(SiteIndex at, std::size_t keys) {
     Contents found;
