@@ -15,6 +15,8 @@ namespace {
 
 /// Also what it costs when a member's datagrams always come from another address than it names.
 constexpr Duration question_period = 5s;
+/// An unknown member of the ring is unreachable until it has answered.
+constexpr Duration member_question_period = 1s;
 constexpr std::size_t connected_founders_max = 16;
 
 }  // namespace
@@ -161,7 +163,9 @@ void Membership::on_datagram(Address from, BytesView bytes, Instant now, port::O
 
 void Membership::ask_who_it_is(const Sender& sender, Instant now, port::Outbox& out) {
   const auto* member = view_.find(sender.node);
-  if ((member && member->peer == sender.address) || now < next_question_) return;
+  const bool is_needed = member == nullptr && former_.ring().contains(sender.node);
+  const Instant due = is_needed ? next_question_ - (question_period - member_question_period) : next_question_;
+  if ((member && member->peer == sender.address) || now < due) return;
   next_question_ = now + question_period;
   out.send(sender.address, our_state());
 }

@@ -108,6 +108,17 @@ TEST_CASE("one that speaks as a member and is not known is asked who it is, once
   CHECK(member.messages_to_addresses.empty());
 }
 
+TEST_CASE("a member of the ring is asked again after a second, because the question can be lost with its connection") {
+  LoneMember member(2);
+  const NodeId forgotten{40};
+  member.room.on_ring(Epoch{1}, {LoneMember::us(), LoneMember::peer(0), LoneMember::peer(1), forgotten}, member.out);
+  member.say(forgotten, wire::Ping{1, {}});
+  member.run_answered_for(1s);
+  member.forget();
+  for (int i = 0; i < 10; ++i) member.say(forgotten, wire::Ping{2, {}});
+  CHECK(member.messages_to_addresses.size() == 1);
+}
+
 TEST_CASE("a member restarted at another address is the same member, introduced again") {
   LoneMember member(2);
   member.forget();
