@@ -30,7 +30,7 @@ class PartitionClock {
   causal::VersionVector clock_;
   bool has_read_{};
   bool is_known_ = true;  ///< an empty clock is known too, as that of a partition without writes
-  bool is_exceeded_{};  ///< by the last page
+  bool is_exceeded_{};    ///< by the last page
   int repeats_{};
 };
 
