@@ -198,6 +198,10 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
 std::optional<Exemption> Availability::excuse_delay(const Needs& needs, const std::vector<Attempt>& attempts) const {
   const Attempt& attempt = attempts.back();
   if (needs.upgrade && conditions_.lacks_clocks(attempt.began)) return Exemption::unknown_time;
+  // A node that is cut off just after its start waits for a second clock, as long as it does not know of the cut.
+  if (needs.upgrade && !conditions_.has_heard_clock(attempt.host, attempt.began) &&
+      find_obstacle({.token = needs.token, .read = Op::Strength::majority}, attempt))
+    return Exemption::unknown_time;
   const bool is_plain_retry = needs.write && !needs.chooses_replica && attempts.size() > 1;
   if (is_plain_retry && conditions_.widened_read(attempt.began) &&
       find_obstacle({.token = needs.token, .read = Op::Strength::all}, attempt))

@@ -168,6 +168,7 @@ void Conditions::poll_clocks() {
   for (HostIndex host = 0; host < world_.hosts(); ++host) {
     const Clock& clock = world_.host(host).clock();
     Seen& seen = machine(host);
+    if (seen.heard_clock_at == unbounded && ring_of(host) && !clocks_heard_by(host).empty()) seen.heard_clock_at = now;
     seen.clock_misleads |= clock.offset() != 0s;
     if (seen.clock_misleads && seen.clock_is_right.has_been(true, now - clocks_heard_within))
       seen.clock_misleads = !is_heard_by_all(host);
@@ -251,6 +252,7 @@ void Conditions::on_committed(HostIndex host, const storage::Command& command, c
 void Conditions::on_started(HostIndex host) {
   machine(host).unread.see({}, world_.now());
   machine(host).refuses.see(false, world_.now());
+  machine(host).heard_clock_at = unbounded;
   if (!machine(host).condition.state()) return;
   machine(host).condition.disturb(world_.now());
   running_[world_.host(host).id()].disturb(world_.now());

@@ -95,6 +95,8 @@ class Conditions {
   const Calm& calm() const { return calm_; }
   /// Returns whether a node may have known fewer than three right clocks, or than all, at some time since then.
   bool lacks_clocks(Instant since) const { return !outvoted_.has_been(true, since); }
+  /// Returns whether the host's process had had the time to hear another member's clock by then.
+  bool has_heard_clock(HostIndex host, Instant by) const { return machines_.at(host).heard_clock_at <= by; }
 
  private:
   struct Seen {
@@ -107,6 +109,7 @@ class Conditions {
     TimedState<bool> may_vote;                      ///< it is admitted, or reaches the members that can admit it
     TimedState<bool> clock_is_right;
     bool clock_misleads{};  ///< a node may go by a wrong reading of it
+    Instant heard_clock_at{unbounded};
     TimedState<std::vector<PartitionId>> unread;
     std::vector<std::pair<Instant, ring::Ring>> rings;  ///< each with the poll that first saw it
   };
