@@ -33,6 +33,7 @@ struct Attempt {
   std::string words;               ///< of a failure
   std::optional<ErrorCode> error;  ///< that the node named
   bool hung_up{};                  ///< its client meant to wait for less than a round trip
+  std::size_t pages{};             ///< of a scan; each was a request of its own
 };
 
 /// The host of an attempt whose node a client library chose.

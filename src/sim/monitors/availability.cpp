@@ -218,7 +218,8 @@ void Availability::judge(const Needs& needs, const std::vector<Attempt>& attempt
     exemption = excuse_delay(needs, attempts);
   if (exemption) return verdict_.coverage.excuse("availability", *exemption);
   verdict_.coverage.judge("availability");
-  const std::uint32_t requests = needs.token ? 1 : conditions_.ring_of(attempt.host)->partitions();
+  const auto requests = static_cast<Duration::rep>(
+      needs.token ? 1 : std::max<std::size_t>(conditions_.ring_of(attempt.host)->partitions(), attempt.pages));
   if (attempt.outcome == Outcome::done && took <= requests * Grace::answer + needs.wait) return;
   verdict_.report("availability", key,
                   fmt::format("#{} at n{} was possible at {} ms, and {} after {} ms {}", id, attempt.host,

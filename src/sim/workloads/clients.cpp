@@ -264,6 +264,7 @@ void Clients::on_answer(OpId id, std::size_t number, const Results& results) {
   if (const auto* read = std::get_if<port::GetReply>(&reply)) on_read(id, *read);
   if (const auto* written = std::get_if<port::PutReply>(&reply)) on_written(id, *written);
   if (history_.ops[id].scanned) on_scanned(id, results);
+  history_.ops[id].attempts[number].pages = results.parts.size();
   on_outcome(id, number, Outcome::done, {});
 }
 
