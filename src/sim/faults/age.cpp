@@ -56,7 +56,8 @@ WholeBackup foreign_backup(Random& random) {
 
 void add_former_actors(World& world, Random& random, std::size_t count) {
   const ring::Ring ring = ring_of(world).value();
-  for (PartitionId partition; partition.value < ring.partitions(); ++partition.value) {
+  for (std::uint32_t number = 0; number < ring.partitions(); ++number) {
+    const PartitionId partition{static_cast<std::uint16_t>(number)};
     const storage::MergePage page = draw_former_actors(partition, ring.cluster(), random, count);
     for (HostIndex host = 0; host < world.hosts(); ++host)
       if (world.host(host).up() && ring.owns(world.host(host).id(), partition))
