@@ -21,5 +21,8 @@ inline bool may_be_reference(const DotSet& dots) { return dots.base() == 0 && do
 Seen abbreviate(const Seen& seen, std::size_t gaps_max);
 /// Adds the dots of `own` to which `abbreviated` refers.
 Seen resolve(Seen abbreviated, const Seen& own);
+/// These go by may_be_reference().
+bool has_references(const Seen& seen);
+Seen without_references(const Seen& seen);
 
 }  // namespace starling::causal

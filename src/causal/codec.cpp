@@ -156,38 +156,42 @@ DotSet read_dot_set(ByteReader& in, std::uint64_t& containers_left) {
   return {base, std::move(above)};
 }
 
-void write_differences(ByteWriter& out, const Seen& seen, const Baseline& baseline) {
-  std::vector<ActorId> differing;
-  for (const Dot& entry : seen.base().differences()) differing.push_back(entry.actor);
-  for (const auto& [actor, dots] : seen.actors())
-    if (!dots.above().isEmpty()) differing.push_back(actor);
-  std::ranges::sort(differing);
-  differing.erase(std::ranges::unique(differing).begin(), differing.end());
-  out.varint(differing.size());
-  const DotSet none;
-  for (const ActorId actor : differing) {
-    const DotSet* dots = seen.find(actor);
-    write(out, actor, baseline);
-    write(out, dots != nullptr ? *dots : none);
+/// Writes the sets of the actors that are in `bases` or have gaps. With a baseline, `bases` are the differences.
+void write_sets(ByteWriter& out, const Seen& seen, std::span<const Dot> bases, const Baseline* baseline) {
+  const auto is_listed = [&](const Seen::Entry& entry) {
+    return std::ranges::binary_search(bases, entry.first, {}, &Dot::actor);
+  };
+  out.varint(bases.size() + seen.with_gaps().size() - std::ranges::count_if(seen.with_gaps(), is_listed));
+  auto base = bases.begin();
+  for (auto set = seen.with_gaps().begin(); base != bases.end() || set != seen.with_gaps().end();) {
+    const bool has_gaps = set != seen.with_gaps().end() && (base == bases.end() || set->first <= base->actor);
+    const ActorId actor = has_gaps ? set->first : base->actor;
+    baseline != nullptr ? write(out, actor, *baseline) : out.fixed64(actor.value);
+    if (has_gaps) {
+      write(out, set++->second);
+    } else {
+      out.varint(base->n);
+      out.varint(0);
+    }
+    if (base != bases.end() && base->actor == actor) ++base;
   }
 }
 
 Seen read_seen_differences(ByteReader& in, const BaselinePtr& baseline) {
-  Seen seen;
+  std::vector<Dot> differences;
+  std::vector<Seen::Entry> with_gaps;
   ActorId previous;
   std::uint64_t containers_left = containers_max;
-  auto next = baseline->entries.begin();
   for (std::size_t left = in.count(3); left > 0; --left) {
     const Dot shared = read_actor(in, *baseline);
-    const DotSet dots = read_dot_set(in, containers_left);
+    DotSet dots = read_dot_set(in, containers_left);
     in.require(std::exchange(previous, shared.actor) < shared.actor && dots != DotSet(shared.n, {}));
     if (in.failed()) return {};
-    for (; next != baseline->entries.end() && next->actor <= shared.actor; ++next)
-      if (next->actor != shared.actor) seen.join(next->actor, {next->n, {}});
-    seen.join(shared.actor, dots);
+    if (dots.base() != shared.n) differences.push_back({shared.actor, dots.base()});
+    if (dots.max() > dots.base()) with_gaps.emplace_back(shared.actor, std::move(dots));
   }
-  for (; next != baseline->entries.end(); ++next) seen.join(next->actor, {next->n, {}});
-  seen.rebase(baseline);
+  Seen seen(VersionVector(baseline, std::move(differences)));
+  for (const auto& [actor, dots] : with_gaps) seen.join(actor, dots);
   return seen;
 }
 
@@ -196,12 +200,8 @@ std::size_t bytes_max(const Seen& seen, const Baseline* baseline) {
 }
 
 void write(ByteWriter& out, const Seen& seen, const Baseline* baseline) {
-  if (baseline != nullptr) return write_differences(out, seen, *baseline);
-  out.varint(seen.actors().size());
-  for (const auto& [actor, dots] : seen.actors()) {
-    out.fixed64(actor.value);
-    write(out, dots);
-  }
+  if (seen.base().baseline() && baseline == nullptr) return write_sets(out, seen, seen.base().entries(), nullptr);
+  write_sets(out, seen, seen.base().differences(), baseline);
 }
 
 Seen read_seen(ByteReader& in, const BaselinePtr& baseline) {

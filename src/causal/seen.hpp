@@ -12,8 +12,15 @@ namespace starling::causal {
 /// Which dots of one partition a replica has seen, over all keys: the node-wide clock of
 /// Gonçalves et al. (Concise Server-Wide Causality Management, DAIS 2015), kept per partition.
 /// What its base covers need not be written into any object: fill() adds it back.
+///
+/// It consists of that base and the sets of the few actors that have gaps. An operation on two sets with the same
+/// Baseline therefore takes no time for former actors.
 class Seen {
  public:
+  Seen() = default;
+  /// Has all dots that the vector covers.
+  explicit Seen(VersionVector base) : base_(std::move(base)) {}
+
   /// Whether it was not there yet.
   bool add(Dot dot);
   void join(const Seen& other);
@@ -30,7 +37,7 @@ class Seen {
   bool covers(const Seen& other) const;
   /// Returns covers(other.up_to(limits)), mostly without building that set.
   bool covers(const Seen& other, const VersionVector& limits) const;
-  bool empty() const { return actors_.empty(); }
+  bool empty() const { return with_gaps_.empty() && base_.empty(); }
   /// The highest counter seen of an actor, 0 for none.
   std::uint64_t max(ActorId actor) const;
 
@@ -40,18 +47,26 @@ class Seen {
   void rebase(const BaselinePtr& baseline) { base_.rebase(baseline); }
   void drop_baseline() { base_.drop_baseline(); }
   using Entry = std::pair<ActorId, DotSet>;
-  /// Returns the sets in the order of their actors. They are contiguous, so that a write can prefetch them.
-  std::span<const Entry> actors() const { return actors_; }
-  /// Returns the set of an actor, or null.
-  const DotSet* find(ActorId actor) const;
+  /// Returns the sets that have dots above their base, in the order of their actors.
+  std::span<const Entry> with_gaps() const { return with_gaps_; }
+  /// Returns the actor's set if it is one of those, and else null.
+  const DotSet* find_with_gaps(ActorId actor) const;
+  /// Returns the actors that have dots above `floor`, in order.
+  std::vector<ActorId> actors_above(const VersionVector& floor) const;
+  /// These return copies. The second takes time for each former actor.
+  DotSet dots_of(ActorId actor) const;
+  std::vector<Entry> actors() const;
 
-  friend bool operator==(const Seen& a, const Seen& b) { return a.actors_ == b.actors_; }
+  friend bool operator==(const Seen&, const Seen&) = default;
 
  private:
-  DotSet& find_or_add(ActorId actor);
+  /// Returns the actor's set, which `space` holds if it has no gaps.
+  const DotSet& view(ActorId actor, DotSet& space) const;
+  /// Lets `change` add dots to the actor's set.
+  void update(ActorId actor, const auto& change);
 
-  std::vector<Entry> actors_;
   VersionVector base_;
+  std::vector<Entry> with_gaps_;  ///< each set's base is also in `base_`
 };
 
 }  // namespace starling::causal

@@ -36,7 +36,6 @@ bool VersionVector::covers(const VersionVector& other) const {
 }
 
 void VersionVector::advance(Dot dot) {
-  constexpr std::size_t walked_max = 16;
   if (dot.n == 0) return;
   if (baseline_) return advance_with_baseline(dot);
   const auto it = entries_.size() <= walked_max ? seek(entries_.begin(), entries_.end(), dot.actor)
@@ -85,11 +84,10 @@ void VersionVector::drop_covered_by(const VersionVector& other) {
   });
 }
 
-VersionVector meet(const VersionVector& a, const VersionVector& b) {
-  VersionVector both;
-  for (const Dot last : a.entries())
-    if (const std::uint64_t n = std::min(last.n, b[last.actor]); n > 0) both.advance({last.actor, n});
-  return both;
+std::uint64_t VersionVector::search(ActorId actor) const {
+  const auto entry = std::ranges::lower_bound(entries_, actor, {}, &Dot::actor);
+  if (entry != entries_.end() && entry->actor == actor) return entry->n;
+  return baseline_ ? (*baseline_)[actor] : 0;
 }
 
 }  // namespace starling::causal

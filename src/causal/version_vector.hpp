@@ -23,12 +23,15 @@ class VersionVector {
 
   /// 0 for an actor it has never heard of.
   std::uint64_t operator[](ActorId actor) const {
+    if (entries_.size() > walked_max) return search(actor);
     for (const Dot& entry : entries_)
       if (entry.actor == actor) return entry.n;
     return baseline_ ? (*baseline_)[actor] : 0;
   }
   bool covers(Dot dot) const { return dot.n <= (*this)[dot.actor]; }
   bool covers(const VersionVector& other) const;
+  /// Returns the entries that are higher than those of `other`.
+  std::vector<Dot> above(const VersionVector& other) const;
 
   /// Raises the entry of `dot.actor` to at least `dot.n`.
   void advance(Dot dot);
@@ -56,7 +59,14 @@ class VersionVector {
     return a.has_baseline_of(b) ? a.entries_ == b.entries_ : a.entries() == b.entries();
   }
 
+  /// Returns the dots that both cover.
+  friend VersionVector meet(const VersionVector& a, const VersionVector& b);
+
  private:
+  /// Up to this size a walk is faster than a binary search.
+  static constexpr std::size_t walked_max = 16;
+
+  std::uint64_t search(ActorId actor) const;
   bool has_baseline_of(const VersionVector& other) const {
     return baseline_ == other.baseline_ || (baseline_ && other.baseline_ && baseline_->name == other.baseline_->name);
   }
@@ -73,7 +83,6 @@ class VersionVector {
   BaselinePtr baseline_;
 };
 
-/// Returns the dots that both cover.
 VersionVector meet(const VersionVector& a, const VersionVector& b);
 
 }  // namespace starling::causal

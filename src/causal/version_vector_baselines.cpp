@@ -1,5 +1,6 @@
 // The operations of version vectors that refer to a baseline. Those with the same one walk only their differences.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -52,6 +53,7 @@ std::size_t VersionVector::size_with_baseline() const {
 
 void VersionVector::rebase(const BaselinePtr& baseline) {
   if (!baseline || entries_.empty() || (baseline_ && baseline_->name == baseline->name)) return;
+  if (!baseline_ && 2 * entries_.size() < baseline->entries.size()) return;  // it lacks more than it has
   std::vector<Dot> differences;
   zip_entries(entries(), baseline->entries, [&](ActorId actor, const Dot* own, const Dot* shared) {
     const Dot entry{actor, own != nullptr ? own->n : 0};
@@ -60,6 +62,38 @@ void VersionVector::rebase(const BaselinePtr& baseline) {
   });
   const std::size_t name_entries = baseline_ ? 0 : 1;  // a name takes about as much space as an entry
   if (differences.size() + name_entries < entries_.size()) *this = VersionVector(baseline, std::move(differences));
+}
+
+std::vector<Dot> VersionVector::above(const VersionVector& other) const {
+  std::vector<Dot> higher;
+  if (has_baseline_of(other)) {
+    zip_entries(entries_, other.entries_, [&](ActorId actor, const Dot* own, const Dot* theirs) {
+      const std::uint64_t shared = baseline_ ? (*baseline_)[actor] : 0, n = own != nullptr ? own->n : shared;
+      if (n > (theirs != nullptr ? theirs->n : shared)) higher.push_back({actor, n});
+    });
+  } else if (is_brief_for(other)) {
+    std::ranges::copy_if(entries_, std::back_inserter(higher), [&](Dot own) { return !other.covers(own); });
+  } else {
+    higher = VersionVector(entries()).above(VersionVector(other.entries()));
+  }
+  return higher;
+}
+
+VersionVector meet(const VersionVector& a, const VersionVector& b) {
+  VersionVector both;
+  if (a.has_baseline_of(b)) {
+    both.baseline_ = a.baseline_;
+    zip_entries(a.entries_, b.entries_, [&](ActorId actor, const Dot* of_a, const Dot* of_b) {
+      const std::uint64_t shared = a.baseline_ ? (*a.baseline_)[actor] : 0;
+      const std::uint64_t n = std::min(of_a != nullptr ? of_a->n : shared, of_b != nullptr ? of_b->n : shared);
+      if (n != shared) both.entries_.push_back({actor, n});
+    });
+  } else {
+    both = meet(VersionVector(a.entries()), VersionVector(b.entries()));
+    both.rebase(a.baseline_);
+    both.rebase(b.baseline_);
+  }
+  return both;
 }
 
 bool VersionVector::is_brief_for(const VersionVector& other) const {
@@ -105,16 +139,7 @@ void VersionVector::drop_with_baseline(const VersionVector& other) {
     std::erase_if(entries_, [&](Dot own) { return other.covers(own); });
     return;
   }
-  VersionVector rest;
-  if (has_baseline_of(other)) {
-    zip_entries(entries_, other.entries_, [&](ActorId actor, const Dot* own, const Dot* theirs) {
-      const std::uint64_t n = own != nullptr ? own->n : (*baseline_)[actor];
-      if (n > (theirs != nullptr ? theirs->n : (*baseline_)[actor])) rest.entries_.push_back({actor, n});
-    });
-  } else {
-    rest.entries_ = entries();
-    rest.drop_covered_by(VersionVector(other.entries()));
-  }
+  VersionVector rest(above(other));
   if (rest.entries_.size() <= entries_.size() + 1) *this = std::move(rest);
 }
 

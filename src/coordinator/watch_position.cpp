@@ -21,9 +21,7 @@ Mac position_mac(BytesView body, const ring::ItemRange& range, const Secret& sec
 
 /// References that no replica has repeated are outdated, and would pile up.
 void join_without_references(causal::Seen& into, const causal::Seen& other) {
-  for (const auto& [actor, dots] : other.actors())
-    if (!causal::may_be_reference(dots)) into.join(actor, dots);
-  into.rebase(other.base().baseline());
+  into.join(causal::without_references(other));
 }
 
 }  // namespace
@@ -87,8 +85,7 @@ void write_position(ByteWriter& out, const WatchPosition& position) {
     out.varint(history->lineage.value);
     out.byte(history->latest_wins ? 1 : 0);
     out.varint(history->version.value);
-    causal::Seen implied;
-    join_without_references(implied, position.covered);
+    const causal::Seen implied = causal::without_references(position.covered);
     out.sized_bytes(causal::encode_compact(implied.covers(position.known) ? causal::Seen() : position.known));
     out.byte(position.is_behind ? 1 : 0);
     out.varint(position.missing_since.unix_ms);

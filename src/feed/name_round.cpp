@@ -40,13 +40,9 @@ std::optional<ReplicaNames> checked_names(NodeId node, wire::FoundNames found, c
 
 /// Returns whether the answers so far show that a position is valid.
 bool is_conclusive(const PartitionNames& names) {
-  const auto is_held = [&](const causal::Seen::Entry& actor) {
-    const causal::DotSet* held = names.held.find(actor.first);
-    return causal::may_be_reference(actor.second) || (held != nullptr && held->covers(actor.second));
-  };
   const causal::Seen& since = names.search.since;
-  return (since.actors().empty() || !names.answers.front().lacks_deletes) && names.held.covers(names.search.known) &&
-         std::ranges::all_of(since.actors(), is_held);
+  return (since.empty() || !names.answers.front().lacks_deletes) && names.held.covers(names.search.known) &&
+         names.held.covers(causal::without_references(since));
 }
 
 /// Collects the replies of one round.

@@ -19,14 +19,12 @@ constexpr BytesView before_all_keys{"\0", 1};
 
 /// Returns dots that the replicas of a read had certainly seen.
 causal::Seen seen_by_readers(const port::StatesReply& read, const PartitionNames& names) {
-  causal::Seen seen;
-  for (const causal::Dot& last : read.base.entries()) seen.join(last.actor, {last.n, {}});
+  causal::Seen seen(read.base);
   for (const ReplicaNames& answer : names.answers)
     if (std::ranges::count(read.replicas, answer.node) != 0) seen.join(answer.seen);
   // Dots that a reference stands for would pile up in the position.
-  if (std::ranges::none_of(names.held.actors(), causal::may_be_reference, &causal::Seen::Entry::second))
+  if (!causal::has_references(names.held))
     for (const causal::Dot& dot : read.dots) seen.add(dot);
-  seen.rebase(read.base.baseline());
   return seen;
 }
 

@@ -72,7 +72,7 @@ wire::ScanReply scan_reply(wire::RequestId request, Result<storage::Answer>&& an
   reply.counter = page.issued.n;
   reply.summary = std::move(page.summary);
   reply.confirmed = std::move(page.confirmed);
-  if (!page.seen.actors().empty()) reply.seen = causal::encode_compact(page.seen);
+  if (!page.seen.empty()) reply.seen = causal::encode_compact(page.seen);
   reply.rows.reserve(page.rows.size());
   std::size_t bytes = 0;
   for (auto& row : page.rows) {

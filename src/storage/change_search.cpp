@@ -40,24 +40,18 @@ ring::Key keep_lowest(std::vector<const ring::Key*>& keys, std::size_t count) {
 }
 
 causal::Seen seen_to_send(const ChangeSearch::Partition& partition, bool walks) {
-  const auto is_brief = [](const causal::Seen::Entry& entry) { return entry.second.gaps().count <= repeated_gaps_max; };
-  if (std::ranges::all_of(partition.seen.actors(), is_brief)) return partition.seen;
-  causal::Seen sent;
-  for (const auto& [actor, dots] : partition.seen.actors()) {
-    const causal::DotSet* theirs = partition.since.find(actor);
-    const bool is_needed = partition.keys.after.bytes.empty() && (walks || theirs == nullptr || !theirs->covers(dots));
-    if (is_needed || dots.gaps().count <= repeated_gaps_max)
+  causal::Seen sent(partition.seen.base());
+  for (const auto& [actor, dots] : partition.seen.with_gaps())
+    if (dots.gaps().count <= repeated_gaps_max ||
+        (partition.keys.after.bytes.empty() && (walks || !partition.since.dots_of(actor).covers(dots))))
       sent.join(actor, dots);
-    else
-      sent.join(actor, {dots.base(), {}});
-  }
   return sent;
 }
 
 causal::Seen imported_dots(const ChangeSearch::Partition& partition) {
   causal::Seen imported;
-  for (const auto& [actor, dots] : partition.seen.actors())
-    if (partition.reaped.is_imported(actor) && dots.max() > partition.since.base()[actor]) imported.join(actor, dots);
+  for (const ActorId actor : partition.seen.actors_above(partition.since.base()))
+    if (partition.reaped.is_imported(actor)) imported.join(actor, partition.seen.dots_of(actor));
   return imported;
 }
 
@@ -71,8 +65,8 @@ std::uint64_t rows_after(const ChangeSearch::Partition& partition, const ring::K
   const double passed = static_cast<double>(complete_to.token.value - start.value) + 1;
   const double pages = static_cast<double>(keys.last.value - complete_to.token.value) / passed;
   std::uint64_t unread = 0;
-  for (const auto& [actor, dots] : partition.seen.actors())
-    unread += dots.max() - std::min(dots.max(), partition.since.base()[actor]);
+  for (const ActorId actor : partition.seen.actors_above(partition.since.base()))
+    unread += partition.seen.max(actor) - partition.since.base()[actor];
   return static_cast<std::uint64_t>(std::min(pages * static_cast<double>(page_rows), static_cast<double>(unread)));
 }
 

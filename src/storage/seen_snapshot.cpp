@@ -24,12 +24,8 @@ std::string snapshot_record(PartitionId partition) {
 
 /// Returns the size of an encoded state beyond what it would take with a hundred gaps.
 std::size_t excess_bytes(const Bytes& encoded, const causal::Seen& seen) {
-  const std::size_t listed = seen.base().baseline() ? seen.base().differences().size() : seen.actors().size();
+  const std::size_t listed = seen.base().differences().size() + seen.with_gaps().size();
   return encoded.size() - std::min(encoded.size(), 256 + 16 * listed);
-}
-
-bool has_no_gaps(const causal::Seen& seen) {
-  return std::ranges::all_of(seen.actors(), [](const auto& entry) { return entry.second.above().isEmpty(); });
 }
 
 causal::PartitionState with_seen(const causal::PartitionState& state, causal::Seen seen) {
@@ -59,22 +55,21 @@ causal::PartitionState SeenSnapshots::resolve(PartitionId partition, causal::Par
   const auto found = snapshots_.find(partition);
   if (found == snapshots_.end() || !saved.seen().contains(found->second.reference)) return saved;
   causal::Seen seen = found->second.seen;
-  for (const auto& [actor, dots] : saved.seen().actors())
+  seen.join(causal::Seen(saved.seen().base()));
+  for (const auto& [actor, dots] : saved.seen().with_gaps())
     if (actor != found->second.reference.actor) seen.join(actor, dots);
-  seen.rebase(saved.seen().base().baseline());
   return with_seen(saved, std::move(seen));
 }
 
 Bytes SeenSnapshots::encode_since(const Snapshot& snapshot, PartitionId partition,
                                   const causal::PartitionState& state) {
   if (snapshot.bytes == 0) return encode_kept(partition, state);
-  causal::Seen added;
+  causal::Seen added(state.seen().base());
   added.add(snapshot.reference);
-  for (const auto& [actor, dots] : state.seen().actors()) {
-    const causal::DotSet* old = snapshot.seen.find(actor);
+  for (const auto& [actor, dots] : state.seen().with_gaps()) {
+    const causal::DotSet* old = snapshot.seen.find_with_gaps(actor);
     added.join(actor, {dots.base(), old != nullptr ? dots.above() - old->above() : dots.above()});
   }
-  added.rebase(state.seen().base().baseline());
   return encode_kept(partition, with_seen(state, std::move(added)));
 }
 
@@ -82,7 +77,7 @@ Result<Bytes> SeenSnapshots::encode(Engine& engine, PartitionId partition, const
   const causal::Seen& seen = state.seen();
   auto found = snapshots_.find(partition);
   // A state can only add to its snapshot. If `seen` has shrunk, the snapshot would claim writes that are gone.
-  if (found != snapshots_.end() && (has_no_gaps(seen) || !seen.covers(found->second.seen))) {
+  if (found != snapshots_.end() && (seen.with_gaps().empty() || !seen.covers(found->second.seen))) {
     snapshots_.erase(std::exchange(found, snapshots_.end()));
     if (auto erased = engine.save_record(snapshot_record(partition), {}); !erased)
       return std::unexpected(erased.error());

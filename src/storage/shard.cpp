@@ -166,10 +166,7 @@ void Shard::expect(std::span<const Command> commands) {
 }
 
 void Shard::expect_write(const Access& write) const {
-  constexpr std::size_t actors_max = 4;
   const Slot& slot = slots_[write.partition.value];
-  const auto actors = slot.state.seen().actors();
-  starling::prefetch(actors.data(), std::min(actors.size(), actors_max) * sizeof actors.front());
   if (slot.index) slot.index->tree().expect(write.key.token);
   slot.recent.expect(write.key.token);
   expect_bytes(write.written);

@@ -23,7 +23,7 @@ Shard::Outcome<Answer> Shard::execute(const Rebase& rebase) {
     }
   }
   for (const Slot& slot : slots_) {
-    answer.actors = std::max<std::uint64_t>(answer.actors, slot.state.seen().actors().size());
+    answer.actors = std::max<std::uint64_t>(answer.actors, slot.state.seen().maxima().size());
     answer.differences = std::max<std::uint64_t>(answer.differences, slot.state.seen().base().differences().size());
   }
   return answer;

@@ -52,7 +52,7 @@ Shard::Outcome<Answer> Shard::find_changes(const Scan& scan, const causal::Seen&
       walk.range.keep_through(answer.complete_to.key());
       found.names.erase(found.names.lower_bound(walk.range.end), found.names.end());
     }
-    if (!position.actors().empty()) changes_.record_walk(std::move(walk), writes);  // a first pass finds everything
+    if (!position.empty()) changes_.record_walk(std::move(walk), writes);  // a first pass finds everything
   }
   for (const Bytes& name : found.names)
     if (answer.rows.size() < scan.rows_max) answer.rows.push_back({item_key(range, name), {}});

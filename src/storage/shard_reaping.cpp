@@ -32,12 +32,11 @@ bool seen_by_all(causal::Dot dot, const std::vector<causal::Seen>& witnesses) {
 causal::Seen confirmed_prefix(const causal::Seen& own, const causal::Seen& confirmed) {
   const causal::Seen lacking = own.without(causal::resolve(confirmed, own));
   causal::VersionVector limits;
-  for (const auto& [actor, dots] : own.actors()) {
-    const causal::DotSet* gaps = lacking.find(actor);
-    if (gaps == nullptr)
-      limits.advance({actor, dots.max()});
-    else if (gaps->base() == 0)
-      limits.advance({actor, gaps->above().minimum() - 1});
+  for (const auto [actor, last] : own.maxima().entries()) {
+    if (lacking.max(actor) == 0)
+      limits.advance({actor, last});
+    else if (lacking.base()[actor] == 0)
+      limits.advance({actor, lacking.find_with_gaps(actor)->above().minimum() - 1});
   }
   return own.up_to(limits);
 }

@@ -60,7 +60,7 @@ Shard::Outcome<Answer> Shard::execute(const Recover& recover) {
   bool rewrite = false;
   const ring::Key first{.bytes = {}, .token = recover.first};
   // A salvage leaves `seen` empty. It has just read and rewritten all rows, so their summaries suffice.
-  const bool is_salvaged = !is_damaged && slot.state.seen().actors().empty();
+  const bool is_salvaged = !is_damaged && slot.state.seen().empty();
   const auto needs = [&](Token, const RowSummary& row) { return !is_salvaged || !row.single; };
   engine_->scan_summaries(recover.first, recover.last, [&](Token token, BytesView, const RowSummary& row) {
     if (!needs(token, row)) {

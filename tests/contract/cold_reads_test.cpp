@@ -244,7 +244,7 @@ TEST_CASE("dropping a partition reads the keys of its items in the background") 
 TEST_CASE("a resync reads only the rows that the other replica has replaced, in the background") {
   ColdShard cold(200);
   Inventory inventory{.last = {.bytes = {}, .token = end_of_ring}, .seen = cold.build_tree().seen};
-  const ActorId actor = inventory.seen.actors().begin()->first;
+  const ActorId actor = inventory.seen.actors().front().first;
   for (std::uint64_t n = 1; n <= 197; ++n) inventory.held.add({actor, n});
   cold.run<Done>(MergePage{.inventories = {inventory}});
   CHECK(cold.mount.bytes_read < 4000);

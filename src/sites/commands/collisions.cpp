@@ -48,12 +48,10 @@ Result<Spans> related_partitions(const std::vector<wire::PartitionDots>& here,
     if (auto checked = check_fork_mark(there[i].seen, "the other site"); !checked)
       return std::unexpected(checked.error());
     // The actors of a restored cluster may be known only by an abbreviation.
-    const auto is_reference = [](const causal::Seen::Entry& entry) { return causal::may_be_reference(entry.second); };
-    const auto is_shared = [&](const causal::Seen::Entry& entry) { return there[i].seen.find(entry.first) != nullptr; };
+    const auto is_shared = [&](ActorId actor) { return there[i].seen.max(actor) != 0; };
     if (here[i].seen.empty() || there[i].seen.empty()) continue;
-    if (std::ranges::any_of(here[i].seen.actors(), is_shared) ||
-        std::ranges::any_of(here[i].seen.actors(), is_reference) ||
-        std::ranges::any_of(there[i].seen.actors(), is_reference))
+    if (std::ranges::any_of(here[i].seen.actors_above({}), is_shared) || causal::has_references(here[i].seen) ||
+        causal::has_references(there[i].seen))
       related.push_back(whole_partition(here[i].partition, ring));
   }
   return related;

@@ -54,9 +54,8 @@ std::vector<wire::WriteDigest> Loss::lost_values(const wire::RowDigest& held, co
 
 bool has_closed_history(const Loss& loss) {
   const auto has_closed = [](const causal::Seen& one, const causal::Seen& other) {
-    return std::ranges::any_of(other.actors(), [&](const causal::Seen::Entry& entry) {
-      return causal::is_closed_for(entry.first, one.base(), other.base());
-    });
+    return std::ranges::any_of(other.actors_above({}),
+                               [&](ActorId actor) { return causal::is_closed_for(actor, one.base(), other.base()); });
   };
   for (std::size_t at = 0; at < loss.holder.seen.size(); ++at) {
     const causal::Seen &own = loss.holder.seen[at].seen, &theirs = loss.remover.seen[at].seen;

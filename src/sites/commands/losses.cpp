@@ -95,11 +95,10 @@ class LossCheck : public std::enable_shared_from_this<LossCheck> {
       const wire::Confirmation* confirmed =
           loss.site == self_ ? local_.progress().confirmation(name_of(consumer), loss.holder.seen[at].partition)
                              : nullptr;
-      for (const auto& [actor, dots] : loss.remover.seen[at].seen.actors()) {
-        const causal::DotSet* known = loss.holder.seen[at].seen.find(actor);
-        if (causal::is_of_site(actor, consumer)
-                ? known == nullptr || known->max() < dots.max()
-                : known == nullptr && confirmed != nullptr && confirmed->seen.find(actor) != nullptr)
+      for (const auto [actor, last] : loss.remover.seen[at].seen.maxima().entries()) {
+        const std::uint64_t known = loss.holder.seen[at].seen.max(actor);
+        if (causal::is_of_site(actor, consumer) ? known < last
+                                                : known == 0 && confirmed != nullptr && confirmed->seen.max(actor) != 0)
           return true;
       }
     }

@@ -19,10 +19,9 @@ constexpr Duration passing_fault_max = 5s;
 /// fragmented set, the source cannot resolve its abbreviation.
 causal::Seen confirmed_dots(const causal::Seen& surveyed, const causal::Seen& resolved, const causal::Seen& of_source) {
   causal::Seen covered;
-  for (const auto& [actor, dots] : of_source.actors()) {
-    const causal::DotSet* here = resolved.find(actor);
-    if (dots.max() > dots.base() && here != nullptr && *here != dots && here->covers(dots)) covered.join(actor, dots);
-  }
+  for (const auto& [actor, dots] : of_source.with_gaps())
+    if (const causal::DotSet here = resolved.dots_of(actor); here != dots && here.covers(dots))
+      covered.join(actor, dots);
   causal::Seen confirmed = causal::abbreviate(covered, surveyed_gaps_max);
   confirmed.join(surveyed);
   return confirmed;

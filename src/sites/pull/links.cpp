@@ -14,7 +14,8 @@ constexpr Duration poll_gap_max = 4s;
 /// Returns at most how many rows of the replica were written after all those of `known`.
 std::uint64_t rows_newer_than(const causal::Seen& known, const storage::PartitionSurvey& replica) {
   std::uint64_t writes = 0;
-  for (const auto& [actor, dots] : replica.seen.actors()) writes += dots.max() - std::min(dots.max(), known.max(actor));
+  for (const ActorId actor : replica.seen.actors_above(known.maxima()))
+    writes += replica.seen.max(actor) - known.max(actor);
   return replica.tree_built ? std::min(writes, replica.live + replica.tombstones) : writes;
 }
 

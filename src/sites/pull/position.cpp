@@ -43,7 +43,7 @@ std::uint64_t Position::gap_bytes() const {
   if (!lists_gaps_) return 0;
   const causal::Seen listed = pass_ ? pass_->since : expected();
   std::uint64_t gaps = 0;
-  for (const auto& [actor, dots] : listed.actors())
+  for (const auto& [actor, dots] : listed.with_gaps())
     if (is_fragmented(&dots)) gaps += dots.gaps().count;
   return gaps * bytes_per_gap;
 }
@@ -66,7 +66,7 @@ wire::PartitionRead Position::next_read(PartitionId partition) {
     return {.partition = partition, .since = since(), .resync = wants_resync_};
   }
   // Otherwise a long pass would bring back the writes that this site has sent meanwhile.
-  for (const causal::Dot base : own_.base().entries()) pass_->since.join(base.actor, {base.n, {}});
+  pass_->since.join(causal::Seen(own_.base()));
   return {.partition = partition,
           .since = pass_->since,
           .after = pass_->after,
@@ -75,8 +75,8 @@ wire::PartitionRead Position::next_read(PartitionId partition) {
 }
 
 bool Position::has_fragmented_actor(const causal::Seen& dots) const {
-  return std::ranges::any_of(dots.actors(), [this](const causal::Seen::Entry& entry) {
-    return is_fragmented(own_.find(entry.first)) || is_fragmented(coming_.find(entry.first));
+  return std::ranges::any_of(dots.actors_above({}), [this](ActorId actor) {
+    return is_fragmented(own_.find_with_gaps(actor)) || is_fragmented(coming_.find_with_gaps(actor));
   });
 }
 
@@ -118,7 +118,7 @@ FinishedPass Position::finish_pass() {
     absent = offer.seen.without(causal::with_aliases(*pass.held));
   }
   // A silent replica may be the only one that has such a write, and a watch may have delivered it.
-  offer.relayed.join(causal::dots_of_site(offer.seen, sink_).without(own_));
+  offer.relayed.join(causal::dots_of_site(offer.seen.without(own_), sink_));
   // These two sets cover the `since` of each read. A later page can also skip a row for a dot outside the offer, and
   // that write may have replaced an offered one.
   const bool is_one_page = pass.after.empty();

@@ -65,8 +65,11 @@ causal::Seen reported_dots(const causal::Seen& seen, const std::optional<causal:
   if (!known) return causal::abbreviate(seen, surveyed_gaps_max);
   const causal::Seen resolved = causal::resolve(*known, seen);
   causal::Seen reported;
-  for (const auto& [actor, dots] : seen.actors()) {
-    if (const causal::DotSet* theirs = resolved.find(actor); theirs != nullptr && theirs->covers(dots)) continue;
+  for (const ActorId actor : seen.actors_above(resolved.base())) {
+    const causal::DotSet gapless(seen.base()[actor], {});
+    const causal::DotSet *own = seen.find_with_gaps(actor), *theirs = resolved.find_with_gaps(actor);
+    const causal::DotSet& dots = own != nullptr ? *own : gapless;
+    if (theirs != nullptr && theirs->covers(dots)) continue;
     // Too many dots only delay a checkpoint until one is sent that covers the actor. Too few would pass it early.
     reported.join(actor, dots.gaps().count <= surveyed_gaps_max ? dots : causal::DotSet(dots.max(), {}));
   }

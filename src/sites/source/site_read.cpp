@@ -249,7 +249,8 @@ void read_for_site(Runner& runner, WriteSignal& writes, ClusterId sink, wire::Si
 
 void omit_known_actors(wire::PartitionPage& page, const causal::Seen& since) {
   if (page.seen.base().baseline()) return;
-  const auto known = since.actors().first(std::min(since.actors().size(), known_actors_max));
+  std::vector<causal::Seen::Entry> known = since.actors();
+  known.resize(std::min(known.size(), known_actors_max));
   const causal::Seen full = std::exchange(page.seen, {});
   for (const causal::Seen::Entry& entry : full.actors()) {
     if (const auto same = std::ranges::find(known, entry); same != known.end())
@@ -260,6 +261,7 @@ void omit_known_actors(wire::PartitionPage& page, const causal::Seen& since) {
 }
 
 void restore_known_actors(wire::PartitionPage& page, const causal::Seen& since) {
+  if (page.known_actors == 0) return;
   for (const auto& [actor, dots] : since.actors()) {
     if ((page.known_actors & 1) != 0) page.seen.join(actor, dots);
     page.known_actors >>= 1;

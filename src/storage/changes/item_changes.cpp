@@ -17,8 +17,8 @@ constexpr std::uint64_t change_log_idle_ms = 300'000;
 causal::Seen without_latest(const causal::Seen& dots) {
   constexpr std::uint64_t latest = 1000;
   causal::VersionVector limits;
-  for (const auto& [actor, set] : dots.actors())
-    if (set.max() > latest) limits.advance({actor, set.max() - latest});
+  for (const auto [actor, last] : dots.maxima().entries())
+    if (last > latest) limits.advance({actor, last - latest});
   return dots.up_to(limits);
 }
 

@@ -30,9 +30,7 @@ class ItemChanges {
     causal::Seen since;
     causal::Seen until{};  ///< empty: no bound
 
-    bool contains(causal::Dot dot) const {
-      return !since.contains(dot) && (until.actors().empty() || until.contains(dot));
-    }
+    bool contains(causal::Dot dot) const { return !since.contains(dot) && (until.empty() || until.contains(dot)); }
   };
   /// A walk over the rows of a range, which reports all dots outside `floor`.
   struct Walk {

@@ -3,7 +3,9 @@
 #include <doctest/doctest.h>
 #include <rapidcheck.h>
 
+#include <algorithm>
 #include <array>
+#include <set>
 
 #include "causal/codec.hpp"
 
@@ -104,6 +106,48 @@ TEST_CASE("a compact encoding decodes to the same value, and the plain one ignor
     const Bytes canonical = encode(seen);
     seen.rebase(rebased.baseline());
     RC_ASSERT(encode(decode_seen(encode_compact(seen), &baselines.all).value()) == canonical);
+  }));
+}
+
+TEST_CASE("a set of dots behaves like the list of its dots, with any baselines") {
+  const TwoBaselines baselines;
+  using Dots = std::set<Dot>;
+  const auto arbitrary = [&] {
+    const VersionVector base = baselines.arbitrary().second;
+    std::pair both{Seen(base), Dots()};
+    for (const Dot last : base.entries())
+      for (std::uint64_t n = 1; n <= last.n; ++n) both.second.insert({last.actor, n});
+    for (const Dot dot : baselines.arbitrary().first.entries())
+      if (dot.n != 3) RC_ASSERT(both.first.add(dot) == both.second.insert(dot).second);
+    return both;
+  };
+  const auto matches = [](const Seen& seen, const auto& has) {
+    Seen rebuilt;
+    for (std::uint64_t actor = 1; actor <= former_actors + 3; ++actor)
+      for (std::uint64_t n = 6; n > 0; --n) {
+        if (seen.contains({{actor}, n}) != has(Dot{{actor}, n})) return false;
+        if (has(Dot{{actor}, n})) rebuilt.add({{actor}, n});
+      }
+    return rebuilt == seen && encode(rebuilt) == encode(seen) && rebuilt.maxima() == seen.maxima() &&
+           rebuilt.empty() == seen.empty();
+  };
+  CHECK(rc::check([&] {
+    const auto [a, in_a] = arbitrary();
+    const auto [b, in_b] = arbitrary();
+    Seen joined = a;
+    joined.join(b);
+    RC_ASSERT(matches(joined, [&](Dot dot) { return in_a.contains(dot) || in_b.contains(dot); }));
+    RC_ASSERT(matches(a.intersection(b), [&](Dot dot) { return in_a.contains(dot) && in_b.contains(dot); }));
+    RC_ASSERT(matches(a.without(b), [&](Dot dot) { return in_a.contains(dot) && !in_b.contains(dot); }));
+    RC_ASSERT(matches(a.up_to(b.base()), [&](Dot dot) { return in_a.contains(dot) && b.base().covers(dot); }));
+    RC_ASSERT(a.covers(b) == std::ranges::includes(in_a, in_b));
+    RC_ASSERT(joined.covers(a) && a.covers(a.intersection(b)));
+    RC_ASSERT(decode_seen(encode_compact(joined), &baselines.all).value() == joined);
+
+    std::set<ActorId> above;
+    for (const Dot dot : in_a)
+      if (!b.base().covers(dot)) above.insert(dot.actor);
+    RC_ASSERT(std::ranges::equal(a.actors_above(b.base()), above));
   }));
 }
 
