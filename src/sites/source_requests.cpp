@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/compression.hpp"
+#include "causal/closed_mark.hpp"
 #include "sites/commands/collisions.hpp"
 #include "sites/compare/digests.hpp"
 #include "sites/pull/link.hpp"
@@ -65,6 +66,25 @@ void answer_hello(LocalSite& local, const Caller& caller, wire::SiteHello reques
       port::PolicyRequest{.change = ring::policy_change(change), .author = caller.author()}, on_changed);
 }
 
+bool has_closed_actor(const wire::PartitionDots& partition) {
+  return std::ranges::any_of(partition.seen.actors_above({}),
+                             [&](ActorId actor) { return partition.seen.max(causal::closed_mark_of(actor)) != 0; });
+}
+
+/// Release 0.6.0 does not know the marks of a closed history. Its next resync would delete what was never restored
+/// here.
+void answer_hello_unless_closed(LocalSite& local, const Caller& caller, wire::SiteHello request, const OnHello& then) {
+  if (!caller.is_older_release || (!request.inspect && !request.subscribe))
+    return answer_hello(local, caller, request, then);
+  survey_all(local, [=, &local](const Result<std::vector<wire::PartitionDots>>& seen) {
+    if (!seen) return then(std::unexpected(seen.error()));
+    if (std::ranges::none_of(*seen, has_closed_actor)) return answer_hello(local, caller, request, then);
+    then(fail(ErrorCode::invalid,
+              "the other site has data on which 'kvcli restore --close' was run, and a link from there could delete "
+              "keys of this one: first upgrade this site to release 0.7.0, which can check that"));
+  });
+}
+
 /// Asks one replica first, since a chunk never changes. The chunk is gone only if all replicas lack it.
 void read_chunk(Runner& runner, const ring::Key& key, std::size_t misses, const Callback<wire::SiteChunkReply>& then) {
   constexpr std::array levels{QuorumLevel::Kind::one, QuorumLevel::Kind::quorum, QuorumLevel::Kind::all};
@@ -101,7 +121,7 @@ void relay(Runner& runner, const Caller&, wire::Relayed<Request> relayed, Callba
 }  // namespace
 
 void serve_source_requests(LocalSite& local) {
-  local.serve_sites<wire::SiteHello>(std::bind_front(answer_hello, std::ref(local)));
+  local.serve_sites<wire::SiteHello>(std::bind_front(answer_hello_unless_closed, std::ref(local)));
   local.serve_sites<wire::SiteChunk>(std::bind_front(answer_chunk, std::ref(local.runner())));
   local.serve_sites<wire::SiteBaselines>([&local](const Caller&, const wire::SiteBaselines& request, auto then) {
     then(missing_updates(*local.runner().view().baselines, request));

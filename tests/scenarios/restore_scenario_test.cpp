@@ -3,6 +3,7 @@
 
 #include "causal/codec.hpp"
 #include "histories/restore_scene.hpp"
+#include "wire/site_codec.hpp"
 
 namespace starling::sim {
 namespace {
@@ -127,6 +128,36 @@ TEST_CASE("restores: a closed history is not linked unasked, and a linked one is
     REQUIRE(scene.link({RestoreScene::target, 2}));
     CHECK(scene.close_for_good().error().message.contains("remove all links"));
   }
+}
+
+TEST_CASE("restores: a closed cluster serves no new site of release 0.6.0, which would not stop") {
+  RestoreScene scene;
+  scene.fill(restored_keys);
+  REQUIRE(scene.restore(scene.back_up(), {}, [](BytesView key) { return key.ends_with('7'); }));
+  const wire::SiteHeader header{scene.world(RestoreScene::source).host(0).hello().cluster};
+  const auto greet = [&](wire::SiteHello hello, wire::Version version) {
+    return scene.ask(RestoreScene::target, port::SiteRequest{wire::encode_site_message(header, hello, version)});
+  };
+  CHECK(greet({.inspect = true}, wire::oldest_site_version));
+  REQUIRE(scene.close_for_good());
+  for (const wire::SiteHello hello : {wire::SiteHello{.inspect = true}, {.subscribe = true}})
+    CHECK(greet(hello, wire::oldest_site_version).error().message.contains("first upgrade this site"));
+  CHECK(greet({.inspect = true}, wire::site_version));
+}
+
+TEST_CASE("restores: the operator cannot close while a downgrade is still possible") {
+  WorldConfig config = RestoreScene::with_partitions(1);
+  config.node.speaks = ring::Feature::baselines.since.protocol - 1;
+  SitesScene scene(1, config);
+  World& cluster = scene.world(0);
+  for (HostIndex host = 0; host < cluster.hosts(); ++host) {
+    cluster.host(host).kill();
+    cluster.host(host).pin_newest_release();
+    cluster.host(host).start();
+    scene.run_for(10s);
+  }
+  const port::CloseHistoryRequest close{.clock = causal::VersionVector({{ActorId{7}, 3}}), .is_final = true};
+  CHECK(scene.ask(0, close).error().message.contains("upgrade finish"));
 }
 
 TEST_CASE("restores: a backup of a closed selection deletes no value that it never had") {

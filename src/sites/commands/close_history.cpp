@@ -39,8 +39,13 @@ Result<> check_request(const port::CloseHistoryRequest& request, const ring::Rin
   if (request.partition.value >= ring.partitions())
     return fail(ErrorCode::invalid, fmt::format("there is no partition {}", request.partition.value));
   if (!request.is_final) return {};
+  // A downgrade would lose the checks that protect a closed history.
+  if (!ring.policy().allows(ring::Feature::baselines))
+    return fail(ErrorCode::invalid, "the upgrade is not finished: first run 'kvcli cluster upgrade finish'");
   if (ring.policy().sites.has_other_site())
-    return fail(ErrorCode::invalid, "a linked site would take the missing writes for deleted: first remove all links");
+    return fail(ErrorCode::invalid,
+                "a linked site would take the missing writes for deleted. You can remove all links first, but then "
+                "only empty sites can be linked again");
   if (!ring.settled()) return fail(ErrorCode::invalid, "a change of members is under way: wait until it has ended");
   return {};
 }
@@ -65,8 +70,7 @@ causal::Offer offer_of(causal::Seen dots, causal::Seen absent, bool is_final, Cl
 
 void close_history(Runner& runner, const port::CloseHistoryRequest& request, Callback<port::BackupReply> then) {
   if (auto valid = check_request(request, runner.ring()); !valid) return then(std::unexpected(valid.error()));
-  causal::Seen dots;
-  for (const causal::Dot last : request.clock.entries()) dots.join(last.actor, {last.n, {}});
+  const causal::Seen dots(request.clock);
 
   const auto on_offered = [then](const Result<Lacking>& lacking) {
     if (!lacking) return then(std::unexpected(lacking.error()));

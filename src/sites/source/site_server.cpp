@@ -45,7 +45,8 @@ Result<Caller> identify_caller(const ring::Ring& ring, const wire::DecodedSiteMe
   const bool is_entitled =
       consumer != nullptr && (consumer->user.empty() || !requester || requester->name == consumer->user ||
                               ring::check_administrator(ring.policy(), requester));
-  Caller caller{request.header.sink, is_entitled ? consumer->name : std::string(), requester};
+  Caller caller{request.header.sink, is_entitled ? consumer->name : std::string(), requester,
+                request.version == wire::oldest_site_version};
   if (is_introduction(request.message)) return caller;
 
   if (consumer == nullptr)
@@ -83,8 +84,7 @@ void SiteServer::on_client(port::ClientToken client, const port::SiteRequest& re
       return answer(client, fail(ErrorCode::unavailable, "the other site is reopening the link after a long silence"));
     }
     // Release 0.6.0 compares nothing, and without a link this site cannot either.
-    const bool is_older_release = decoded->version == wire::oldest_site_version;
-    if (known->resume.is_pending() && is_older_release && sites.find_link(known->cluster) == nullptr &&
+    if (known->resume.is_pending() && caller->is_older_release && sites.find_link(known->cluster) == nullptr &&
         change(*known, ring::SitesChange::Kind::conclude))
       runner_.out().notice(port::NoticeKind::resumed_unchecked, port::Severity::warning, {},
                            fmt::format("resumes {} without a comparison, because it runs release 0.6.0", known->name));

@@ -13,6 +13,7 @@ struct Caller {
   ClusterId site;
   std::string consumer;  ///< its name in the policy; empty if it has none, or if that belongs to another user
   std::optional<ring::Requester> requester;
+  bool is_older_release{};
 
   /// Returns port::PolicyRequest::author for a change that it causes.
   std::string author() const {
