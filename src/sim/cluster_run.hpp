@@ -70,6 +70,7 @@ class ClusterRun {
   Clocks clocks() const { return conditions_.clocks(); }
   const LostVotes& lost_votes() const { return lost_votes_; }
   const AtomicHistory& atomic_history() const { return atomics_.history(); }
+  bool has_lost_data() const { return !world_.losses().empty() || (maintenance_ && maintenance_->has_replaced_disk()); }
   std::string operators_log() const { return maintenance_ ? maintenance_->log() : ""; }
 
  private:

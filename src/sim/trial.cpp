@@ -194,8 +194,8 @@ class Trial {
   void demand_young_size() {
     std::vector<World*> worlds;
     for (ClusterRun& cluster : clusters_) worlds.push_back(&cluster.world());
-    const bool has_lost_data = !worlds_.linkage().rollbacks.empty() ||
-                               std::ranges::any_of(worlds, [](World* one) { return !one->losses().empty(); });
+    const bool has_lost_data =
+        !worlds_.linkage().rollbacks.empty() || std::ranges::any_of(clusters_, &ClusterRun::has_lost_data);
     if (auto violation = check_young_size(worlds, has_lost_data, result_.coverage))
       result_.violations.push_back(*std::move(violation));
   }

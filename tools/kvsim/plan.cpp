@@ -61,6 +61,7 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed, std::uint64_t of_schedule) c
   if (all_options) draw_options(config);
   if (all_options) config.http = config.data_model && Random(~of_seed * 113).chance(1, 3);
   if (all_options) config.feed = config.data_model && Random(~of_seed * 157).chance(1, 3);
+  if (all_options && !config.pressure) config.aged |= Random(~of_seed * 167).chance(1, 4);
   if (all_options && collections) {
     config.collections = collections;
     config.pressure = false;  // such a run has clients of its own

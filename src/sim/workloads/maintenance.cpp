@@ -117,6 +117,7 @@ void Maintenance::start_again(HostIndex index, bool keeps_disk) {
   Host& host = world_.host(index);
   host.kill();
   const std::uint64_t dice = keeps_disk ? 2 : random_.below(3);
+  has_replaced_disk_ |= dice < 2;
   if (dice == 0) {
     note(fmt::format("start n{} empty", index));
     std::vector<Address> seeds;

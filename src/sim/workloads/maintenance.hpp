@@ -26,6 +26,8 @@ class Maintenance {
   void verify();
   /// Returns a line for each step that was allowed.
   const std::string& log() const { return log_; }
+  /// Returns whether it has emptied or restored a disk, which may have had the only copy of an unacknowledged write.
+  bool has_replaced_disk() const { return has_replaced_disk_; }
 
  private:
   struct Snapshot {
@@ -51,6 +53,7 @@ class Maintenance {
   Random random_;
   Instant until_;
   bool by_machine_{};
+  bool has_replaced_disk_{};
   std::set<HostIndex> stopped_;
   std::map<HostIndex, Snapshot> snapshots_;
   std::string log_;
