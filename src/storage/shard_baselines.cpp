@@ -23,8 +23,12 @@ Shard::Outcome<Answer> Shard::execute(const Rebase& rebase) {
     }
   }
   for (const Slot& slot : slots_) {
-    answer.actors = std::max<std::uint64_t>(answer.actors, slot.state.seen().maxima().size());
-    answer.differences = std::max<std::uint64_t>(answer.differences, slot.state.seen().base().differences().size());
+    // The rows of a restored history that is still open know actors that `seen` does not.
+    causal::VersionVector context = slot.state.seen().base();
+    context.join(slot.unstripped.contexts());
+    answer.differences = std::max<std::uint64_t>(answer.differences, context.differences().size());
+    context.join(slot.state.seen().maxima());
+    answer.actors = std::max<std::uint64_t>(answer.actors, context.size());
   }
   return answer;
 }

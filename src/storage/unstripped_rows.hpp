@@ -20,6 +20,8 @@ class UnstrippedRows {
   void add(const causal::Object& stored);
   /// Returns whether a pass over the partition is under way, or would shrink a good part of its `rows`.
   bool is_due(const causal::Seen& seen, std::uint64_t rows) const;
+  /// Returns the join of the rows' contexts.
+  const causal::VersionVector& contexts() const { return contexts_; }
 
   /// Returns the last key that the pass has looked at, or an empty key.
   const ring::Key& position() const { return position_; }

@@ -3,6 +3,7 @@
 
 #include "causal/codec.hpp"
 #include "histories/restore_scene.hpp"
+#include "sim/faults/age.hpp"
 #include "wire/site_codec.hpp"
 
 namespace starling::sim {
@@ -128,6 +129,22 @@ TEST_CASE("restores: a closed history is not linked unasked, and a linked one is
     REQUIRE(scene.link({RestoreScene::target, 2}));
     CHECK(scene.close_for_good().error().message.contains("remove all links"));
   }
+}
+
+TEST_CASE("restores: the status warns of the large contexts of an open history") {
+  RestoreScene scene;
+  Random random(1);
+  add_former_actors(scene.world(RestoreScene::source), random, 200);
+  scene.fill(restored_keys);
+  REQUIRE(scene.restore(scene.back_up(), {}, [](BytesView key) { return key.ends_with('7'); }));
+  const auto advises_closing = [&] {
+    scene.run_for(15s);
+    const auto status = scene.request<port::StatusReply>(RestoreScene::target, port::StatusRequest{});
+    return std::ranges::any_of(status.value().warnings, [](const auto& one) { return one.contains("--close"); });
+  };
+  CHECK(advises_closing());
+  REQUIRE(scene.close_for_good());
+  CHECK_FALSE(advises_closing());
 }
 
 TEST_CASE("restores: a closed cluster serves no new site of release 0.6.0, which would not stop") {

@@ -14,12 +14,14 @@ constexpr std::uint64_t actors_warned = 2000;
 
 void add_age(const ring::Ring& ring, const port::Age& age, port::StatusReply& status) {
   status.age = age;
+  const char* remedy = ring.policy().allows(ring::Feature::baselines)
+                           ? "while a majority of the members is connected, and those of restored keys after 'kvcli "
+                             "restore --close'"
+                           : "after 'kvcli cluster upgrade finish'";
   if (age.context_entries >= context_entries_warned)
     status.warnings.push_back(
         fmt::format("contexts list up to {} actors, and HTTP proxies refuse them from about 300. They shrink {}",
-                    age.context_entries,
-                    ring.policy().allows(ring::Feature::baselines) ? "while a majority of the members is connected"
-                                                                   : "after 'kvcli cluster upgrade finish'"));
+                    age.context_entries, remedy));
   if (age.actors >= actors_warned)
     status.warnings.push_back(fmt::format(
         "a partition has had {} actors, and each costs memory and CPU time for good. Crashes add them, so look for a "
