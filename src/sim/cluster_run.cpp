@@ -82,7 +82,10 @@ void ClusterRun::found() {
   world_.retire(spare_);
   for (const HostIndex reserve : reserves_) world_.retire(reserve);
   found_cluster(world_, config_, setting_);
-  if (config_.aged) make_old(world_, Random(~config_.seed * 163));
+  if (config_.aged) {
+    poll();  // or the monitors would miss the restarts
+    make_old(world_, Random(~config_.seed * 163));
+  }
   if (setting_.atomic && setting_.collections && config_.seed % 2 == 1) atomics_.use_items();
   poll();
 }
