@@ -1,6 +1,7 @@
 #include "repair/baseline_exchange.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <ranges>
 #include <utility>
 
@@ -41,7 +42,8 @@ BaselineExchange::BaselineExchange(storage::BootRecord& boot, port::Tickets& tic
   const auto is_update = [](const auto& record) { return record.first.starts_with(storage::baseline_prefix); };
   for (const auto& [name, update] : boot.records | std::views::filter(is_update)) {
     const auto is_stored = [&](const std::string& copy) { return boot.records.contains(copy); };
-    if (baselines_.add(update) && !std::ranges::all_of(records_of(update), is_stored)) single_copies_.push_back(update);
+    if (baselines_.add(update) && !std::ranges::all_of(records_of(update), is_stored))
+      to_store_again_.push_back(update);
   }
   std::erase_if(boot.records, is_update);
 }
@@ -52,11 +54,11 @@ void BaselineExchange::poll(const port::View& view, port::Outbox& out) {
 }
 
 void BaselineExchange::exchange(const port::View& view, port::Outbox& out) {
-  for (Bytes& update : std::exchange(single_copies_, {})) store(std::move(update), 0, out);
+  for (Bytes& update : std::exchange(to_store_again_, {})) store(std::move(update), 0, out);
   if (view.now >= fetched_at_ + fetch_timeout && storing_.empty()) wanted_.clear();  // the holders name them again
   for (const ring::Member& member : view.ring.members()) {
     const auto known = digests_.find(member.id);
-    const bool agrees = known != digests_.end() && known->second == baselines_.digest();
+    const bool agrees = known != digests_.end() && known->second == stored_digest();
     if (member.id != self_ && !agrees && view.peers.reachable(member.id)) tell(member.id, true, out);
   }
   advance(view, out);
@@ -76,8 +78,12 @@ void BaselineExchange::on_peer_lost(NodeId peer) {
   std::erase_if(wanted_, [peer](const auto& one) { return one.second.holder == peer; });
 }
 
+std::uint64_t BaselineExchange::stored_digest() const {
+  return baselines_.digest() - std::ranges::fold_left(unstored_, std::uint64_t{}, std::plus());
+}
+
 void BaselineExchange::tell(NodeId peer, bool reply_wanted, port::Outbox& out) const {
-  wire::BaselinesHeld held{.digest = baselines_.digest(), .reply_wanted = reply_wanted};
+  wire::BaselinesHeld held{.digest = stored_digest(), .reply_wanted = reply_wanted};
   if (const auto known = digests_.find(peer); known != digests_.end() && known->second != held.digest)
     for (const auto& [name, update] : baselines_.updates()) held.names.push_back(name);
   out.send(peer, std::move(held));
@@ -148,14 +154,18 @@ void BaselineExchange::on_stored(port::Ticket ticket, const Result<storage::Answ
 void BaselineExchange::on_update_stored(const Storing& stored, bool has_succeeded, const port::View& view,
                                         port::Outbox& out) {
   const std::uint64_t name = causal::Baselines::name_of(stored.update);
-  wanted_.erase(name);
-  if (has_succeeded && baselines_.add(stored.update)) {
+  const bool was_fetched = wanted_.erase(name) != 0 || unstored_.contains(name);
+  if (!has_succeeded && was_fetched && baselines_.add(stored.update)) {
+    unstored_.insert(name);
+    to_store_again_.push_back(stored.update);
+  } else if (has_succeeded && baselines_.add(stored.update)) {
+    unstored_.erase(name);
     unannounced_.push_back(name);
     rebase_due_ = view.now;
   }
   fetch(out);
   if (!storing_.empty() || is_fetching() || unannounced_.empty()) return;
-  const wire::BaselinesHeld held{baselines_.digest(), std::exchange(unannounced_, {})};
+  const wire::BaselinesHeld held{stored_digest(), std::exchange(unannounced_, {})};
   for (const NodeId peer : digests_ | std::views::keys) out.send(peer, held);
   advance(view, out);
 }
@@ -167,7 +177,7 @@ void BaselineExchange::advance(const port::View& view, port::Outbox& out) {
   bool waits = false;
   for (const ring::Member& member : view.ring.members()) {
     const auto known = digests_.find(member.id);
-    const bool agrees = member.id == self_ || (known != digests_.end() && known->second == baselines_.digest());
+    const bool agrees = member.id == self_ || (known != digests_.end() && known->second == stored_digest());
     agreeing += agrees ? 1 : 0;
     waits |= !agrees && view.peers.reachable(member.id);
   }
@@ -189,7 +199,7 @@ void BaselineExchange::advance(const port::View& view, port::Outbox& out) {
 }
 
 void BaselineExchange::create_update(const storage::RebaseAnswer& found, const port::View& view, port::Outbox& out) {
-  if (!storing_.empty() || is_fetching()) return;
+  if (!storing_.empty() || is_fetching() || !unstored_.empty()) return;
   causal::BaselineUpdate update{view.ring.cluster(), {}};
   std::size_t entries_left = update_entries_max;
   for (const auto& [series, vector] : found.vectors) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "causal/baselines.hpp"
@@ -25,7 +26,8 @@ class BaselineExchange {
   /// Takes the updates out of `boot`.
   BaselineExchange(storage::BootRecord& boot, port::Tickets& tickets);
 
-  /// Has only updates that are on the disk, so no row can name a baseline that a crash loses.
+  /// Also has the fetched updates that the disk has refused, so that a full node can read its peers' replies. The shard
+  /// knows only stored ones, so no row can name a baseline that a crash loses.
   const causal::Baselines& baselines() const { return baselines_; }
   /// Returns whether a majority of the members has said that it holds no others.
   bool has_all() const { return has_all_; }
@@ -54,6 +56,8 @@ class BaselineExchange {
     std::size_t copy{};
   };
 
+  /// Returns the digest of the updates that are on the disk. Peers count only on those.
+  std::uint64_t stored_digest() const;
   void exchange(const port::View& view, port::Outbox& out);
   void tell(NodeId peer, bool reply_wanted, port::Outbox& out) const;
   void fetch(port::Outbox& out);
@@ -67,7 +71,8 @@ class BaselineExchange {
   NodeId self_;
   port::Tickets& tickets_;
   causal::Baselines baselines_;
-  std::vector<Bytes> single_copies_;  ///< found at the start, and to be stored again
+  std::vector<Bytes> to_store_again_;  ///< they lack a copy, or both
+  std::set<std::uint64_t> unstored_;
   std::map<NodeId, std::uint64_t> digests_;
   bool has_all_{};
   std::map<std::uint64_t, Wanted> wanted_;  ///< until they are stored

@@ -93,6 +93,27 @@ TEST_CASE("a node that lacks baselines gets them before it serves") {
   CHECK(scene.values(late) == Values{"new"});
 }
 
+TEST_CASE("a node whose full disk cannot take the baselines still serves reads") {
+  AgedScene scene(4, {.partitions = 1});
+  const HostIndex late = scene.others[0];
+  scene.write(scene.owners[0], {.value = "v", .w = all_replicas});
+  scene.world.host(late).kill();
+  Random random(1);
+  add_former_actors(scene.world, random, 100);
+  scene.world.run_for(20s);
+  REQUIRE(scene.baselines_created() > 0);
+  scene.world.host(late).start();
+  scene.world.host(late).disk().ail(Ailment::full);
+  scene.world.run_for(10s);
+  CHECK(scene.values(late) == Values{"v"});
+
+  scene.world.host(late).disk().ail(Ailment::none);
+  scene.world.run_for(10s);
+  scene.world.host(late).kill();
+  scene.start(late);
+  CHECK(scene.values(late) == Values{"v"});
+}
+
 TEST_CASE("a member that is cut off can read the contexts of the others") {
   AgedScene scene(4, {.partitions = 1});
   const HostIndex away = scene.others[0], owner = scene.owners[0];
