@@ -43,7 +43,9 @@ class Ageing(harness.SystemTest):
 
     def test_contexts_stay_small_and_valid(self):
         young = self.context()
+        self.assertNotIn(b"age", self.old.call("cluster.status"))
         self.age(20)
+        harness.wait_until(lambda: b"age" in self.old.call("cluster.status"), "the status shows the age")
         harness.wait_until(lambda: len(self.context()) <= len(young) + 20, "the context is small again")
         saved = self.context()
         self.old.call("kv.put", KEYS[0], "concurrent")

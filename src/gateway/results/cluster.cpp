@@ -179,6 +179,8 @@ void pack_status(wire::Packer& packer, const port::StatusReply& reply) {
   StatusView status{reply};
   status.member_views = member_views(std::move(status.members));
   std::erase_if(status.garbage, [](const port::Garbage& garbage) { return garbage.amount == 0; });
+  constexpr std::uint64_t actors_shown = 20;  // a young cluster has one for each replica
+  if (status.age && status.age->actors < actors_shown) status.age.reset();
   // These warnings are worded only now, after the guard has removed the names that the caller may not see.
   for (const port::LargeCollection& collection : status.collections)
     if (std::string warning = collection.warning(); !warning.empty()) status.warnings.push_back(std::move(warning));

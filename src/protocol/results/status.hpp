@@ -300,7 +300,7 @@ struct Status : Map {
           "The links from and to other sites, and the consumers of the change feed");
     FIELD("homes", Array<Home>, unless_empty, "0.6.0", from.homes, to.homes,
           "The homes of atomic keys, if there are other sites");
-    FIELD("age", Age, if_set, "0.7.0", from.age, to.age, "Absent without a ring");
+    FIELD("age", Age, if_set, "0.7.0", from.age, to.age, "Absent below 20 actors");
   }
 };
 

@@ -193,10 +193,7 @@ bool all_well(const api::Status& status) {
          status.partitions_degraded == 0;
 }
 
-/// A young cluster has an actor for each replica, which is not worth a line.
 void print_age(const api::Age& age) {
-  constexpr std::uint64_t actors_shown = 20;
-  if (age.actors < actors_shown) return;
   print_line("");
   print_line(fmt::format("Age: up to {} actors per partition, of which a context lists {}. Their history takes {}.",
                          age.actors, age.context_entries, bytes_in_words(age.baseline_bytes)));
@@ -230,7 +227,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_compression(status.members);
   print_backup(status);
   print_garbage(status);
-  print_age(status.age.value_or(api::Age()));
+  if (status.age) print_age(*status.age);
   print_upgrade(status.members);
   for (const std::string& paragraph : security_summary(status))
     print_bytes("\n" + escape_for(stdout, paragraph, "\n") + "\n");
