@@ -56,7 +56,11 @@ class Links {
   void narrow(HostIndex from, HostIndex to) { ++links_[{from, to}].narrow; }
   void widen(HostIndex from, HostIndex to) { --links_[{from, to}].narrow; }
   /// The connections share so many bytes per second, and queue for them.
-  void limit(HostIndex from, HostIndex to, std::uint64_t rate) { links_[{from, to}].rate = rate; }
+  void limit(HostIndex from, HostIndex to, std::uint64_t rate) {
+    Link& link = links_[{from, to}];
+    link.rate = rate;
+    if (rate == 0) link.busy_until = {};
+  }
   bool is_limited(HostIndex from, HostIndex to) const { return find(from, to).rate != 0; }
   /// Queues bytes at a limited link, and returns when the last of them has left.
   Instant transmit(HostIndex from, HostIndex to, std::size_t bytes, Instant now) {

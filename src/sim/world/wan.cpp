@@ -100,6 +100,12 @@ Instant Wan::transmit(Route route, std::size_t bytes) {
 }
 
 void Wan::deliver(Route route, Instant at, Agenda::Action action, Duration backoff) {
+  // What queues at a narrow way must not take its time after the way is wide again.
+  if (ways_.is_limited(route.from, route.to) && at > agenda_.now() + progress_timeout) {
+    return agenda_.after(progress_timeout, [this, route, at, backoff, arrive = std::move(action)]() mutable {
+      deliver(route, ways_.is_limited(route.from, route.to) ? at : agenda_.now(), std::move(arrive), backoff);
+    });
+  }
   agenda_.at(at, [this, route, backoff, arrive = std::move(action)]() mutable {
     if (!ways_.blocked(route.from, route.to)) return arrive();
     if (backoff < 2 * progress_timeout) deliver(route, agenda_.now() + backoff, std::move(arrive), 2 * backoff);
