@@ -219,6 +219,7 @@ Control::Queues Control::queues(Instant now) const {
   std::vector<Queue> links;
   std::vector<Duration> round_trips;
   for (const auto& [node, peer] : peers_) {
+    queues.has_hung_peer |= peer.hangs(now);
     if (!peer.measured || now > peer.link.window.marked_at() + 2 * Peer::mark_period) continue;
     round_trips.push_back(peer.link.window.base());
     if (!peer.link.window.is_stalled(now)) links.push_back({peer.link_delay(now), Resource::link, node});

@@ -131,6 +131,7 @@ class Control {
     Duration round_trip{};    ///< to a typical peer
     Duration commit{};        ///< the wait for this node's disk if that has no queue
     bool has_closed_gate{};   ///< writes wait there
+    bool has_hung_peer{};
   };
   Queues queues(Instant now) const;
   /// Returns how late the event loop is. That is known only while the timer runs.

@@ -17,6 +17,7 @@ constexpr double factor_min = 0.25, factor_max = 2;
 constexpr int loop_passes = 4;
 /// Fewer requests are not the cause of an overload, whatever queue they meet.
 constexpr std::int64_t crowd_min = 8;
+constexpr std::int64_t large_crowd_min = 32 * crowd_min;
 constexpr Duration shortage_lasts = 2s;
 
 double ratio_of(Duration one, Duration other) {
@@ -188,8 +189,9 @@ void Entry::adapt_limit(const Admitted& ended, bool has_succeeded, Instant now) 
   // The common case: the limit is not in use, and there is no queue.
   if (std::max(latency, lane.mean_latency) < delay_target / 4 && 2 * ended.load <= lane.limit) return;
   const Duration delay = queue_of(ended.kind, now).delay;
-  // A request may also time out because a replica hangs.
-  if (has_succeeded || (delay >= delay_target / 2 && latency > lane.mean_latency))
+  // A request may also time out because a replica hangs. If none does, a large crowd waits at another node's disk.
+  const bool has_met_queue = delay >= delay_target / 2 || (lane.requests >= large_crowd_min && !queues_.has_hung_peer);
+  if (has_succeeded || (has_met_queue && latency > lane.mean_latency))
     lane.mean_latency += (latency - lane.mean_latency) / std::clamp<std::int64_t>(lane.requests, 2, 16);
 
   double factor = has_succeeded ? factor_max : 1;
@@ -279,6 +281,7 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
   queues_.round_trip = std::max(reading.round_trip - 2 * control_.loop_delay(now), Duration());
   queues_.commit = reading.commit;
   queues_.has_closed_gate = reading.has_closed_gate;
+  queues_.has_hung_peer = reading.has_hung_peer;
   Duration longest{};
   // Hedged reads and scans that read ahead would turn the end of an overload into the next one.
   Duration hedge_delay =
@@ -290,7 +293,7 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
     const auto kind = static_cast<RequestKind>(index);
     const Control::Queue queue = queue_of(kind, now);
     const bool is_crowded = (lane.requests >= crowd_min && queue.delay >= delay_target / 2) ||
-                            (lane.requests >= 32 * crowd_min && queue.delay >= delay_target / 8);
+                            (lane.requests >= large_crowd_min && queue.delay >= delay_target / 8);
     if (!lane.queue.empty() || is_crowded) {
       hedge_delay = std::max({hedge_delay, 2 * lane.mean_latency, 3 * queue.delay, Control::tick_period});
       hedges_delayed_until_ = now + 2 * lane.mean_latency + delay_target;

@@ -181,6 +181,8 @@ foreach name, seed : {
   'a slow proposer still answers after a second one has refused': '240',
   # The keys must first be stored over those links, or half of the reads find nothing.
   'large atomic reads keep long links busy': '2080000000039',
+  # Only another node's disk has a queue, and the reads that meet it time out.
+  'a node with an idle disk limits its cold atomic reads': '2600000000364',
 }
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
