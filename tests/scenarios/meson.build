@@ -187,6 +187,10 @@ foreach name, seed : {
   test(name, kvsim, args: ['--seed', seed, '--pressure'], suite: ['scenarios', 'deep'], timeout: 300)
 endforeach
 
+# A copy of a node confirms the new secret, and then the original returns without it.
+test('a node that returns after its copy has forgotten the secret', kvsim, args: ['--sites', '--seed', '6800000478'],
+  suite: ['scenarios', 'deep'], timeout: 300)
+
 # The original is wiped just after its copy has noticed it.
 test('a copy that stops is no unexplained exit', kvsim, args: ['--all-options', '--seed', '2070000002645'],
   suite: ['scenarios', 'deep'], timeout: 300)

@@ -114,12 +114,6 @@ class Replicas {
   Instant began_;
 };
 
-/// Returns whether the host has returned to a ring from before the first user, and so cannot verify the new contexts.
-bool has_forgotten_secret(const Conditions& conditions, HostIndex host) {
-  const auto has_secret = [](const ring::Ring* ring) { return ring->policy().secret.has_value(); };
-  return !has_secret(conditions.ring_of(host)) && std::ranges::any_of(conditions.rings_of(host, {}), has_secret);
-}
-
 /// Returns whether the node has had the time to fetch baselines from a majority of the members.
 bool reaches_majority(const Conditions& conditions, const Attempt& attempt) {
   const auto members = conditions.ring_of(attempt.host)->members();
@@ -165,7 +159,7 @@ std::optional<Exemption> Availability::excuse_failure(Needs needs, const std::ve
   if (attempt.error == ErrorCode::too_many_siblings) return Exemption::sibling_limit;
   if (attempt.error == ErrorCode::not_ready && has_left(conditions_, *conditions_.ring_of(attempt.host), attempt.host))
     return Exemption::node_impaired;
-  if (attempt.words.contains(coordinator::unknown_secret_message) && has_forgotten_secret(conditions_, attempt.host))
+  if (attempt.words.contains(coordinator::unknown_secret_message) && conditions_.has_forgotten_secret(attempt.host))
     return Exemption::unnoticed_rollback;
   if (attempt.words.contains(coordinator::lost_baseline_message) && conditions_.was_rolled_back())
     return Exemption::site_rollback;

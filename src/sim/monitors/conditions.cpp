@@ -80,6 +80,7 @@ void Conditions::poll_machines() {
     const ring::Ring* ring = ring_of(index);
     if (!ring || (!seen.rings.empty() && seen.rings.back().second.epoch() == ring->epoch())) continue;
     seen.rings.emplace_back(now, *ring);
+    if (ring->policy().secret) knew_secret_.insert(host.id());
     for (std::uint32_t partition = 0; partition < ring->partitions(); ++partition)
       newest_move = std::max(newest_move, ring->version({static_cast<std::uint16_t>(partition)}));
   }
@@ -293,6 +294,10 @@ std::vector<const ring::Ring*> Conditions::rings_of(HostIndex host, Instant sinc
     rings.push_back(&ring);
   }
   return rings;
+}
+
+bool Conditions::has_forgotten_secret(HostIndex host) const {
+  return !ring_of(host)->policy().secret && knew_secret_.contains(world_.host(host).id());
 }
 
 bool Conditions::reads(HostIndex host, PartitionId partition, Instant since) const {

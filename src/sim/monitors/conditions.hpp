@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -81,6 +82,9 @@ class Conditions {
   const ring::Ring* ring_of(HostIndex host) const { return rings_.ring_of(host); }
   /// Returns the rings that the host may have gone by since then.
   std::vector<const ring::Ring*> rings_of(HostIndex host, Instant since) const;
+  /// Returns whether the host's node has returned to a ring from before the first user, and so cannot verify the new
+  /// contexts. A copy of the node on another machine may have had the later ring.
+  bool has_forgotten_secret(HostIndex host) const;
   /// Returns whether the host has served reads of the partition since then.
   bool reads(HostIndex host, PartitionId partition, Instant since) const;
   /// Returns whether the host has, at some time since then, had lost votes and too few other members to admit it.
@@ -153,6 +157,7 @@ class Conditions {
   Calm calm_;
   Instant founded_{unbounded};
   Instant polled_;
+  std::set<NodeId> knew_secret_;
   bool was_rolled_back_{};
   bool unnoticed_{};  ///< connections may stay silent for the whole run
 };
