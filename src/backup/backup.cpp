@@ -108,7 +108,8 @@ Outcome<Metadata> start_backup(const BackupOptions& options, const api::RingInfo
                     .partitions = static_cast<std::uint32_t>(ring.assignment.size()),
                     .begun = format_utc(std::time(nullptr)),
                     .recipients = options.keys.fingerprints(),
-                    .keys = options.keys};
+                    .keys = options.keys,
+                    .sequence = options.sequence};
   for (const api::Member& member : ring.members) metadata.members.push_back(member.name);
   if (base.empty()) return metadata;
   const auto& [path, older] = base.front();
@@ -233,7 +234,7 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (taken) taken = back_up_version_lead(environment, *metadata);
   if (taken) taken = back_up_users(environment, directory, *metadata);
   if (!taken) {
-    observer.note(resume_advice(directory, *metadata));
+    if (options.sequence == 0) observer.note(resume_advice(directory, *metadata));  // a schedule starts anew
     if (metadata->base && lacks_method(taken.error().error))
       return local_error("a node runs an earlier release than this kvcli: upgrade all nodes, or take a full backup");
     return std::unexpected(taken.error());

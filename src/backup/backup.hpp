@@ -7,12 +7,13 @@
 namespace starling::backup {
 
 struct BackupOptions {
-  std::string directory;
-  std::uint64_t rate{};             ///< bytes per second; 0: unlimited
-  std::string share;                ///< an older backup, to whose unchanged files this one links
-  bool resume{};                    ///< continues an unfinished backup of any age
-  std::optional<std::string> base;  ///< an older backup, since which only the changes are saved
-  FileKeys keys;                    ///< the public keys to encrypt to, if any
+  std::string directory{};
+  std::uint64_t rate{};               ///< bytes per second; 0: unlimited
+  std::string share{};                ///< an older backup, to whose unchanged files this one links
+  bool resume{};                      ///< continues an unfinished backup of any age
+  std::optional<std::string> base{};  ///< an older backup, since which only the changes are saved
+  FileKeys keys{};                    ///< the public keys to encrypt to, if any
+  std::uint64_t sequence{};           ///< see Metadata::sequence
 };
 /// Takes a backup, or continues an unfinished one. Succeeds only if every value in it is readable.
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options);

@@ -124,7 +124,8 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .checksums = json.value("checksums", std::map<std::string, std::string>()),
                       .r = json.value("r", 0U),
                       .r_needed = json.value("r_needed", 0U),
-                      .version_lead = std::chrono::milliseconds(json.value("version_lead_ms", std::int64_t{0}))};
+                      .version_lead = std::chrono::milliseconds(json.value("version_lead_ms", std::int64_t{0})),
+                      .sequence = json.value("sequence", std::uint64_t{0})};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
     if (metadata.encrypted() || (format >= atomic_items_format && json.contains("encrypted_to")))
       metadata.recipients = json.at("encrypted_to").get<security::Fingerprints>();
@@ -169,6 +170,7 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     if (!metadata.encrypted()) json["buckets"] = encode_all_defaults(metadata.buckets);
   }
   if (metadata.version_lead > 0ms) json["version_lead_ms"] = metadata.version_lead.count();
+  if (metadata.sequence > 0) json["sequence"] = metadata.sequence;
   if (metadata.encrypted()) json["encrypted_to"] = metadata.recipients;
   if (const auto& base = metadata.base)
     json["base"] = {{"path", encode_bytes(base->path)}, {"begun", base->begun}, {"id", base->id}};

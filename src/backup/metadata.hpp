@@ -76,6 +76,7 @@ struct Metadata {
   bool collections{};                   ///< some file has an item, live or deleted; saved before that file is
   /// See backup/version_lead.hpp.
   std::chrono::milliseconds version_lead{};
+  std::uint64_t sequence{};  ///< the place of a scheduled backup among those of its directory; 0 for any other
 
   /// Returns a hash that identifies a finished backup with its chain.
   std::string id() const;

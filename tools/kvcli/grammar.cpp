@@ -134,6 +134,7 @@ constexpr std::pair<std::string_view, std::string_view> command_examples[]{
     {"import-redis", "import-redis redis://10.0.0.5:6379/0 --match 'session:*'"},
     {"backup", "backup monday"},
     {"backup", "backup tuesday --incremental monday"},
+    {"backup rotate", "backup rotate . --keep 4 --increments 6"},
     {"backup verify", "backup verify monday"},
     {"backup keygen", "backup keygen backup.key"},
     {"backup decrypt", "backup decrypt friday.encrypted --decrypt-with backup.key"},

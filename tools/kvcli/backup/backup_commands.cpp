@@ -2,6 +2,7 @@
 
 #include "backup/backup.hpp"
 #include "backup/export_file.hpp"
+#include "backup/rotation.hpp"
 #include "backup/saved_users.hpp"
 #include "base/words.hpp"
 #include "kvcli/backup/commands.hpp"
@@ -36,16 +37,38 @@ backup::Outcome<> check_shared_cluster(api::Client& client, const std::string& s
                   share, shared->cluster, ring->cluster_id));
 }
 
-ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
+std::string describe_backup(const backup::Metadata& taken, std::string_view place) {
+  return fmt::format("{} in {}{}{}", format_counts(taken), place,
+                     taken.encrypted() ? ", " + security::describe_encryption(taken.recipients) : "",
+                     taken.base ? ": the changes since the backup of " + taken.base->begun : "");
+}
+
+ExitCode run_backup_job(Session& session, const std::function<backup::Outcome<>(const backup::Environment&)>& job) {
   if (session.settings.bucket_chosen) say("A backup holds all buckets, despite --bucket: 'kvcli export' saves one.");
-  return run_job(session, {}, [&](const backup::Environment& environment) -> backup::Outcome<> {
+  return run_job(session, {}, job);
+}
+
+ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
+  return run_backup_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     if (auto checked = check_shared_cluster(environment.client, options.share); !checked) return checked;
     const auto taken = backup::take_backup(environment, options);
     if (!taken) return std::unexpected(taken.error());
-    environment.observer.note(
-        fmt::format("{} in {}{}{}", format_counts(*taken), options.directory,
-                    taken->encrypted() ? ", " + security::describe_encryption(taken->recipients) : "",
-                    taken->base ? ": the changes since the backup of " + taken->base->begun : ""));
+    environment.observer.note(describe_backup(*taken, options.directory));
+    return {};
+  });
+}
+
+ExitCode run_rotate(Session& session, const backup::RotationOptions& options) {
+  if (options.keep == 0) return report_usage("--keep must be at least 1");
+  return run_backup_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
+    const auto taken = backup::rotate_backups(environment, options);
+    if (!taken) return std::unexpected(taken.error());
+    const std::string path = taken->directory;
+    environment.observer.note(describe_backup(taken->metadata, path));
+    if (session.settings.format == Format::json)
+      print_as<documents::WrittenFile>(path);
+    else
+      print_line(path);
     return {};
   });
 }
@@ -108,6 +131,35 @@ ExitCode run_verify(const std::string& directory, const backup::FileKeys& keys) 
   return ExitCode::ok;
 }
 
+void add_rate(CLI::App* command, std::uint64_t& rate) {
+  command->add_option("--rate", rate, "Limit in bytes per second, like 20MB")
+      ->transform(CLI::AsSizeValue(true))
+      ->type_name("BYTES");
+}
+
+void add_rotate_command(const Builder& build, CLI::App& save) {
+  auto options = std::make_shared<backup::RotationOptions>();
+  auto directory = std::make_shared<std::string>();
+  CLI::App* rotate = add_encrypting_command(
+      build, save, "rotate", "Take the next backup of a schedule, delete old ones, and print the new one's path",
+      [=](const backup::FileKeys& keys) {
+        std::error_code ignored;
+        options->directory = std::filesystem::absolute(*directory, ignored);
+        options->keys = keys;
+        return run_rotate(build.session, *options);
+      });
+  rotate->add_option("directory", *directory, "The directory for the scheduled backups of this cluster")
+      ->required()
+      ->type_name("DIRECTORY");
+  add_decimal<std::size_t>(rotate, "--keep", options->keep, "Keep this many full backups, with their increments")
+      ->required();
+  add_decimal<std::size_t>(rotate, "--increments", options->increments,
+                           "Take this many incremental backups after each full one [0]");
+  add_rate(rotate, options->rate);
+  for (CLI::Option* option : save.get_options())
+    if (option != save.get_help_ptr()) rotate->excludes(option);
+}
+
 }  // namespace
 
 void add_backup_commands(const Builder& build) {
@@ -120,9 +172,7 @@ void add_backup_commands(const Builder& build) {
                                           });
   save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")
       ->type_name("DIRECTORY");
-  save->add_option("--rate", out->rate, "Limit in bytes per second, like 20MB")
-      ->transform(CLI::AsSizeValue(true))
-      ->type_name("BYTES");
+  add_rate(save, out->rate);
   save->add_option("--share", out->share, "Hard-link unchanged files of this older backup")->type_name("DIRECTORY");
   save->add_option_function<std::string>(
           "--incremental", [out](const std::string& base) { out->base = base; },
@@ -130,6 +180,8 @@ void add_backup_commands(const Builder& build) {
       ->type_name("DIRECTORY")
       ->excludes("--share");
   save->add_flag("--resume", out->resume, "Continue an interrupted backup even if it is over 12 hours old");
+
+  add_rotate_command(build, *save);
 
   auto path = std::make_shared<std::string>();
   CLI::App* verify = add_decrypting_command(build, *save, "verify", "Check that every value in a backup is readable",

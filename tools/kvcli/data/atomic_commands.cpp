@@ -189,19 +189,6 @@ ExitCode atomic_list(Session& session, api::Client& client, const ListArguments&
   return ExitCode::ok;
 }
 
-/// Adds a decimal integer. CLI11 would read 010 as octal, and clamp an overflow.
-template <class Integer>
-CLI::Option* add_decimal(CLI::App* command, const std::string& name, auto& into, const std::string& help) {
-  const auto set = [&into, name](const std::string& word) {
-    Integer number{};
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-    if (error != std::errc() || end != word.data() + word.size())
-      throw CLI::ValidationError(name, "'" + word + "' is not a whole number, or is out of range");
-    into = number;
-  };
-  return command->add_option_function<std::string>(name, set, help)->type_name("N");
-}
-
 }  // namespace
 
 ExitCode write_atomic(Session& session, api::Client& client, const std::string& key,

@@ -69,7 +69,8 @@ struct FileFacts {
   std::optional<bool> changed{};
 };
 
-/// A line for each key, login or certificate that `backup keygen` or a command of `security` writes.
+/// A line for each key, login or certificate that `backup keygen` or a command of `security` writes, and for the
+/// directory that `backup rotate` writes.
 struct WrittenFile : Document {
   static void fields(Fields& visit, std::string_view path, const FileFacts& facts = {}) {
     JSON_FIELD("file", Bytes, always, path, "The file's path");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <charconv>
 #include <functional>
 #include <memory>
 #include <string>
@@ -56,6 +57,19 @@ CLI::App* add_group(CLI::App& parent, const std::string& name, const std::string
 inline void refuse_empty_value(CLI::Option* flag) {
   flag->check(
       [](const std::string& word) { return word.empty() ? "it is empty: give a value, or omit the flag" : ""; });
+}
+
+/// Adds a decimal integer. CLI11 would read 010 as octal, and clamp an overflow.
+template <class Integer>
+CLI::Option* add_decimal(CLI::App* command, const std::string& name, auto& into, const std::string& help) {
+  const auto set = [&into, name](const std::string& word) {
+    Integer number{};
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
+    if (error != std::errc() || end != word.data() + word.size())
+      throw CLI::ValidationError(name, "'" + word + "' is not a whole number, or is out of range");
+    into = number;
+  };
+  return command->add_option_function<std::string>(name, set, help)->type_name("N");
 }
 
 /// Returns the command's flag for an option, or null.
