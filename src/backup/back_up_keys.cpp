@@ -59,8 +59,10 @@ struct AtomicBackup {
 /// Writes one file of a backup, which it creates with the first records.
 class CheckedFile {
  public:
-  CheckedFile(Observer& observer, const BackupOptions& options, const Metadata& metadata, std::uint32_t partition)
-      : options_(options),
+  CheckedFile(Observer& observer, const BackupOptions& options, const Metadata& metadata, std::uint32_t partition,
+              BackupReader& totals)
+      : totals_(totals),
+        options_(options),
         metadata_(metadata),
         partition_(partition),
         checker_({{options.directory, metadata}}, observer, {},
@@ -76,8 +78,8 @@ class CheckedFile {
       if (!file) return std::unexpected(file.error());
       file_.emplace(*std::move(file));
     }
-    // An encrypted file cannot be read back, so its records are checked on their way into it.
-    if (metadata_.encrypted())
+    // An encrypted or streamed file cannot be read back, so its records are checked on their way into it.
+    if (metadata_.encrypted() || metadata_.output)
       for (const Record& record : block) checker_.visit_record(record, {partition_});
     return file_->write(block, metadata_.format >= shared_contexts_format);
   }
@@ -87,6 +89,7 @@ class CheckedFile {
     auto finished = file_.value().finish(
         {counts.keys, counts.deleted, counts.atomic, checker_.faults(), digest_, counts.items, counts.atomic_items});
     if (finished && !options_.share.empty()) share_file(options_.share, options_.directory, metadata_, partition_);
+    if (metadata_.output) totals_.add_checked(checker_, file_->bytes());
     return finished;
   }
 
@@ -96,6 +99,7 @@ class CheckedFile {
     return true;
   }
 
+  BackupReader& totals_;
   const BackupOptions& options_;
   const Metadata& metadata_;
   std::uint32_t partition_;
@@ -209,7 +213,7 @@ Outcome<> raise_format(const PartitionBackup::Block& block, bool may_share, cons
   if (!has_first_item && !shares_first) return {};
   metadata.collections |= has_first_item;
   metadata.format = std::max(metadata.format, shares_first ? shared_contexts_format : receipts_format);
-  return save_metadata(directory, metadata);
+  return metadata.output ? Outcome<>() : save_metadata(directory, metadata);
 }
 
 }  // namespace
@@ -224,21 +228,24 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   const bool single_pass = base.empty() && probed.compressed &&
                            environment.quorums.count(environment.save_level()) >= environment.quorums.majority();
   std::error_code ignored;
-  // A resumed backup does not read all partitions, so it lists the atomic keys afterwards.
-  bool lists_atomic_keys = std::ranges::any_of(std::views::iota(0U, metadata.partitions), [&](std::uint32_t partition) {
-    return std::filesystem::exists(partition_path(options.directory, partition), ignored);
-  });
-  CheckedFile atomic_keys(observer, options, metadata, atomic_file);
+  const bool resumes =
+      !metadata.output && std::ranges::any_of(std::views::iota(0U, metadata.partitions), [&](std::uint32_t partition) {
+        return std::filesystem::exists(partition_path(options.directory, partition), ignored);
+      });
+  // A resumed backup does not read all partitions, and an archive takes one file at a time, so both list the atomic
+  // keys afterwards.
+  bool lists_atomic_keys = resumes || metadata.output;
+  CheckedFile atomic_keys(observer, options, metadata, atomic_file, reader);
   bool has_receipts = false;
   const auto write_atomic = [&](const PartitionBackup::Block& block) {
     has_receipts = has_receipts || std::ranges::any_of(block, needs_receipts_format);
     return atomic_keys.write(block);
   };
   BackupProgress progress{observer, metadata.partitions};
-  if (base.empty() && !lists_atomic_keys) progress.estimate(environment.client);
+  if (base.empty() && !resumes) progress.estimate(environment.client);
   std::map<std::uint32_t, PartitionRead> reads;
   const auto begin_read = [&](std::uint32_t partition) {
-    if (read_index(partition_path(options.directory, partition), metadata) &&
+    if (resumes && read_index(partition_path(options.directory, partition), metadata) &&
         is_undamaged(options.directory, metadata, partition))
       return;
     PartitionRead& read = reads[partition];
@@ -246,16 +253,17 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
       read.indexed = local_error(damage.error.message + ". Put that file back, or take a full backup");
     });
     if (!read.indexed) return;
-    read.fetching.emplace(
-        observer, PartitionBackup(cluster, partition, base.empty() ? std::nullopt : std::optional(std::move(index)),
-                                  uncompressed, single_pass));
+    PartitionBackup source(cluster, partition, base.empty() ? std::nullopt : std::optional(std::move(index)),
+                           uncompressed, single_pass);
+    if (metadata.output) source.announce_chunks();
+    read.fetching.emplace(observer, std::move(source));
   };
   for (std::uint32_t partition = 0, begun = 0; partition < metadata.partitions; ++partition) {
     while (begun < metadata.partitions && reads.size() < partitions_ahead) begin_read(begun++);
     if (const auto read = reads.extract(partition)) {
       auto& [indexed, fetching] = read.mapped();
       if (!fetching) return indexed;
-      CheckedFile file(observer, options, metadata, partition);
+      CheckedFile file(observer, options, metadata, partition, reader);
       auto saved = copy_blocks(*fetching, options.rate, [&](PartitionBackup::Block& block) {
         progress.add(partition, block);
         if (auto raised = raise_format(block, probed.baselines, options.directory, metadata); !raised) return raised;
@@ -268,7 +276,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
       if (!saved) return saved;
       lists_atomic_keys |= !single_pass && fetching->source.met_atomic_keys();
     }
-    reader.read(partition);
+    if (!metadata.output) reader.read(partition);
   }
   if (metadata.base) return {};
   bool receipts_refused = false;
@@ -279,7 +287,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
   }
   if (atomic_keys.empty()) {  // an interrupted run may have had some
     for (const char* suffix : {"", ".part"})
-      std::filesystem::remove(partition_path(options.directory, atomic_file) += suffix, ignored);
+      if (!metadata.output) std::filesystem::remove(partition_path(options.directory, atomic_file) += suffix, ignored);
     return {};
   }
   if (auto finished = atomic_keys.finish(); !finished) return finished;
@@ -288,7 +296,7 @@ Outcome<> back_up_keys(const Environment& environment, const BackupOptions& opti
     observer.note(
         "receipts of atomic keys are NOT in this backup, so a write that is retried after a restore "
         "can apply again: upgrade all nodes, then run 'kvcli cluster upgrade finish'");
-  reader.read_atomic();
+  if (!metadata.output) reader.read_atomic();
   return {};
 }
 

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 
+#include "backup/archive_writer.hpp"
 #include "backup/back_up_keys.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_users.hpp"
@@ -64,7 +65,8 @@ std::optional<std::filesystem::path> find_damaged_file(const Chain& chain, const
       auto path = partition_path(directory, partition);
       const auto expected = metadata.checksums.find(path.filename());
       if (expected == metadata.checksums.end()) continue;
-      if (expected->second != last_checksum(path) || !is_undamaged(directory, metadata, partition)) return path;
+      if (expected->second != last_checksum(path, metadata) || !is_undamaged(directory, metadata, partition))
+        return path;
     }
   }
   return std::nullopt;
@@ -95,12 +97,7 @@ Outcome<Chain> load_base(const std::filesystem::path& directory, const api::Ring
   return chain;
 }
 
-Outcome<Metadata> start_backup(const BackupOptions& options, const api::RingInfo& ring, const Chain& base) {
-  const std::string& directory = options.directory;
-  std::error_code ignored;
-  std::filesystem::remove(directory + "/backup.json.part", ignored);
-  if (!std::filesystem::is_empty(directory, ignored))
-    return usage_error(directory + " is not empty and holds no backup: name a new directory");
+Metadata new_metadata(const BackupOptions& options, const api::RingInfo& ring) {
   Metadata metadata{.format = options.keys.encrypts() ? encrypted_format : backup_format,
                     .cluster = ring.cluster_id,
                     .epoch = ring.epoch,
@@ -111,6 +108,16 @@ Outcome<Metadata> start_backup(const BackupOptions& options, const api::RingInfo
                     .keys = options.keys,
                     .sequence = options.sequence};
   for (const api::Member& member : ring.members) metadata.members.push_back(member.name);
+  return metadata;
+}
+
+Outcome<Metadata> start_backup(const BackupOptions& options, const api::RingInfo& ring, const Chain& base) {
+  const std::string& directory = options.directory;
+  std::error_code ignored;
+  std::filesystem::remove(directory + "/backup.json.part", ignored);
+  if (!std::filesystem::is_empty(directory, ignored))
+    return usage_error(directory + " is not empty and holds no backup: name a new directory");
+  Metadata metadata = new_metadata(options, ring);
   if (base.empty()) return metadata;
   const auto& [path, older] = base.front();
   metadata.format = std::max(metadata.format, incremental_format);
@@ -141,6 +148,7 @@ Outcome<Metadata> resume_backup(const BackupOptions& options, const api::RingInf
   base.assign(chain->begin() + 1, chain->end());
   observer.note("resuming the backup of " + found->begun);
   found->keys = options.keys;
+  found->streamed = false;
   found->checksums.clear();
   found->format = std::max(found->format, backup_format);  // files of an older format are taken again
   return found;
@@ -165,7 +173,7 @@ Outcome<> record_level(const Environment& environment, const std::string& direct
 void record_checksums(const std::string& directory, Metadata& metadata) {
   const auto record = [&](std::uint32_t partition) {
     const auto path = partition_path(directory, partition);
-    metadata.checksums[path.filename()] = last_checksum(path);
+    metadata.checksums[path.filename()] = last_checksum(path, metadata);
   };
   for (std::uint32_t partition = 0; partition < metadata.partitions; ++partition) record(partition);
   if (metadata.counts.atomic > 0 && !metadata.base) record(atomic_file);
@@ -204,7 +212,52 @@ void report_finished(const Environment& environment, const Metadata& metadata) {
     environment.observer.note("'kvcli status' may not show this backup: " + recorded.error().message);
 }
 
+/// Saves all that a backup lacks once its first manifest is written.
+Outcome<Metadata> complete_backup(const Environment& environment, const BackupOptions& options, const Chain& base,
+                                  Metadata metadata) {
+  const std::string& directory = options.directory;
+  Observer& observer = environment.observer;
+  BackupReader reader({{directory, metadata}}, observer);
+  auto taken = back_up_buckets(environment, metadata);
+  if (taken) taken = back_up_keys(environment, options, base, metadata, reader);
+  if (taken) taken = back_up_buckets(environment, metadata);  // they may have changed meanwhile
+  if (taken) taken = save_encrypted_buckets(directory, metadata);
+  if (taken) taken = back_up_version_lead(environment, metadata);
+  if (taken) taken = back_up_users(environment, directory, metadata);
+  if (!taken) {
+    // A schedule or a stream starts anew.
+    if (options.sequence == 0 && !metadata.output) observer.note(resume_advice(directory, metadata));
+    if (metadata.base && lacks_method(taken.error().error))
+      return local_error("a node runs an earlier release than this kvcli: upgrade all nodes, or take a full backup");
+    return std::unexpected(taken.error());
+  }
+  metadata.ended = format_utc(std::time(nullptr));
+  metadata.counts = reader.counts();
+  record_checksums(directory, metadata);
+  if (reader.has_deadlines() || metadata.counts.atomic > 0 || !metadata.buckets.empty())
+    metadata.format = std::max(metadata.format, extended_format);
+  if (reader.has_compressed() || !uncompressed_buckets(metadata.buckets).empty())
+    metadata.format = std::max(metadata.format, receipts_format);
+  for (const auto& [name, defaults] : metadata.buckets)
+    if (defaults.atomic_items == true) metadata.format = std::max(metadata.format, atomic_items_format);
+  if (auto saved = save_metadata(directory, metadata); !saved) return std::unexpected(saved.error());
+  if (metadata.output)
+    if (auto ended = metadata.output->finish(); !ended) return std::unexpected(ended.error());
+  if (reader.damaged())
+    return local_error(
+        "the backup has all keys but those above, which the cluster cannot read: restore, rewrite or delete them");
+  if (!metadata.may_lack_writes()) report_finished(environment, metadata);
+  return metadata;
+}
+
 }  // namespace
+
+Outcome<api::RingInfo> ring_to_back_up(const Environment& environment) {
+  auto ring = environment.client.ring();
+  if (!ring) return cluster_error(ring.error());
+  if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
+  return *std::move(ring);
+}
 
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options) {
   const std::string& directory = options.directory;
@@ -212,9 +265,8 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (!options.share.empty() && !holds_backup(options.share))
     return usage_error("there is no backup in " + options.share);
   if (auto checked = check_shared_recipients(options, observer); !checked) return std::unexpected(checked.error());
-  const auto ring = environment.client.ring();
-  if (!ring) return cluster_error(ring.error());
-  if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
+  const auto ring = ring_to_back_up(environment);
+  if (!ring) return std::unexpected(ring.error());
   if (options.base && options.base->empty()) return usage_error("--incremental needs the directory of a backup");
   auto base = options.base ? load_base(*options.base, *ring, options.keys, observer) : Chain();
   if (!base) return std::unexpected(base.error());
@@ -226,43 +278,38 @@ Outcome<Metadata> take_backup(const Environment& environment, const BackupOption
   if (auto recorded = record_level(environment, directory, *metadata); !recorded)
     return std::unexpected(recorded.error());
 
-  BackupReader reader({{directory, *metadata}}, observer);
-  auto taken = back_up_buckets(environment, *metadata);
-  if (taken) taken = back_up_keys(environment, options, *base, *metadata, reader);
-  if (taken) taken = back_up_buckets(environment, *metadata);  // they may have changed meanwhile
-  if (taken) taken = save_encrypted_buckets(directory, *metadata);
-  if (taken) taken = back_up_version_lead(environment, *metadata);
-  if (taken) taken = back_up_users(environment, directory, *metadata);
-  if (!taken) {
-    if (options.sequence == 0) observer.note(resume_advice(directory, *metadata));  // a schedule starts anew
-    if (metadata->base && lacks_method(taken.error().error))
-      return local_error("a node runs an earlier release than this kvcli: upgrade all nodes, or take a full backup");
-    return std::unexpected(taken.error());
-  }
-  metadata->ended = format_utc(std::time(nullptr));
-  metadata->counts = reader.counts();
-  record_checksums(directory, *metadata);
-  if (reader.has_deadlines() || metadata->counts.atomic > 0 || !metadata->buckets.empty())
-    metadata->format = std::max(metadata->format, extended_format);
-  if (reader.has_compressed() || !uncompressed_buckets(metadata->buckets).empty())
-    metadata->format = std::max(metadata->format, receipts_format);
-  for (const auto& [name, defaults] : metadata->buckets)
-    if (defaults.atomic_items == true) metadata->format = std::max(metadata->format, atomic_items_format);
-  if (auto saved = save_metadata(directory, *metadata); !saved) return std::unexpected(saved.error());
-  if (reader.damaged())
-    return local_error(
-        "the backup has all keys but those above, which the cluster cannot read: restore, rewrite or delete them");
-  if (!metadata->may_lack_writes()) report_finished(environment, *metadata);
-  return metadata;
+  return complete_backup(environment, options, *base, *std::move(metadata));
 }
 
-Outcome<Counts> verify_backup(const Chain& chain, Observer& observer) {
+Outcome<Metadata> stream_backup(const Environment& environment, BackupOptions options, File output) {
+  options.directory = "standard output";
+  const auto ring = ring_to_back_up(environment);
+  if (!ring) return std::unexpected(ring.error());
+  Metadata metadata = new_metadata(options, *ring);
+  metadata.format = shared_contexts_format;  // it cannot be raised later
+  metadata.streamed = true;
+  metadata.output = std::make_shared<ArchiveWriter>(std::move(output));
+  metadata.r = environment.quorums.count(environment.save_level());
+  metadata.r_needed = environment.quorums.complete();
+  environment.note_save_level();
+  // A restore needs these before the keys.
+  auto begun = back_up_buckets(environment, metadata);
+  if (begun) begun = back_up_version_lead(environment, metadata);
+  if (begun) begun = save_metadata(options.directory, metadata);
+  if (begun) begun = save_encrypted_buckets(options.directory, metadata);
+  if (!begun) return std::unexpected(begun.error());
+  return complete_backup(environment, options, {}, std::move(metadata));
+}
+
+Outcome<Metadata> verify_backup(const Chain& chain, Observer& observer) {
   const std::string directory = chain.front().directory;
-  Metadata metadata = chain.front().metadata;
-  if (!metadata.finished()) return local_error(resume_advice(directory, metadata));
+  if (const Metadata& first = chain.front().metadata; !first.finished() && !first.input)
+    return local_error(resume_advice(directory, first));
   BackupReader reader(chain, observer);
   reader.read_all([&] { return !observer.cancelled(); });
   if (observer.cancelled()) return local_error("interrupted");
+  Metadata metadata = reader.metadata();
+  if (!metadata.finished()) return local_error(fmt::format("the backup in {} is incomplete", directory));
   const auto users = load_users(directory, metadata);
   if (!users) observer.skipped(users.error());
   const auto buckets = load_encrypted_buckets(directory, metadata);
@@ -272,7 +319,8 @@ Outcome<Counts> verify_backup(const Chain& chain, Observer& observer) {
   if (!reader.matches_metadata())
     return local_error(
         fmt::format("the files in {} do not match its backup.json: some belong to another backup", directory));
-  return reader.counts();
+  metadata.counts = reader.counts();
+  return metadata;
 }
 
 }  // namespace starling::backup

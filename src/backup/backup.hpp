@@ -15,12 +15,16 @@ struct BackupOptions {
   FileKeys keys{};                    ///< the public keys to encrypt to, if any
   std::uint64_t sequence{};           ///< see Metadata::sequence
 };
+/// Returns the cluster's ring. Fails if the node has none yet.
+Outcome<api::RingInfo> ring_to_back_up(const Environment& environment);
 /// Takes a backup, or continues an unfinished one. Succeeds only if every value in it is readable.
 Outcome<Metadata> take_backup(const Environment& environment, const BackupOptions& options);
+/// Writes a full backup as a tar archive. Of the options, `rate` and `keys` apply.
+Outcome<Metadata> stream_backup(const Environment& environment, BackupOptions options, File output);
 
-/// Reads a whole chain, and returns its totals. Succeeds only if it is finished and every value in it is readable.
-/// Of a locked backup it checks only the checksums, and counts only the bytes.
-Outcome<Counts> verify_backup(const Chain& chain, Observer& observer);
+/// Reads a whole chain, and returns the newest manifest with the chain's totals. Succeeds only if it is finished and
+/// every value in it is readable. Of a locked backup it checks only the checksums, and counts only the bytes.
+Outcome<Metadata> verify_backup(const Chain& chain, Observer& observer);
 
 struct RestoreOptions : Selection {
   std::string directory;
@@ -46,7 +50,10 @@ struct RestoreCounts : FateCounts {
 };
 /// Restores the selected keys into the cluster with this id, and fills `counts` even if it fails. Of a damaged backup
 /// it restores what is readable, then fails; an exact restore changes nothing then.
-Outcome<> restore_backup(const Environment& environment, const Chain& chain, const RestoreOptions& options,
+///
+/// From an archive it writes as it reads, but deletes nothing unless the whole archive is undamaged. The chain gets the
+/// finished manifest, if there is one.
+Outcome<> restore_backup(const Environment& environment, Chain& chain, const RestoreOptions& options,
                          const std::string& cluster_id, RestoreCounts& counts);
 /// Sets the saved defaults of the selected buckets, and reports each difference. Unless the mode overwrites keys, it
 /// only fills in what another cluster lacks. An exact restore also removes later defaults.

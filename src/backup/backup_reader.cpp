@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "backup/archive.hpp"
+#include "backup/archive_reader.hpp"
+#include "backup/core/partition_backup.hpp"
 #include "backup/core/partition_clock.hpp"
 #include "backup/partition_file.hpp"
 #include "backup/saved_atomic.hpp"
@@ -25,9 +28,26 @@ BackupReader::BackupReader(Chain chain, Observer& observer, Selection selection,
 
 void BackupReader::read_all(const std::function<bool()>& continues) {
   shows_progress_ = true;
-  for (std::uint32_t partition = 0; partition < chain_.front().metadata.partitions && continues(); ++partition)
+  const auto archive = metadata().input;
+  const auto reads_on = [&] { return continues() && !(archive && archive->failed()); };
+  for (std::uint32_t partition = 0; partition < metadata().partitions && reads_on(); ++partition) {
+    if (visitor_.partition && !visitor_.partition(partition)) return;
     read(partition);
-  if (chain_.back().metadata.counts.atomic > 0 && continues()) read_atomic();
+  }
+  if (reads_on() &&
+      (archive ? archive->is_next(partition_path("", atomic_file)) : chain_.back().metadata.counts.atomic > 0))
+    read_atomic();
+  if (!archive || !continues() || (archive->failed() && damaged())) return;
+  auto finished = finish_archive(chain_.front());
+  if (!finished) return report(finished.error());
+  chain_.front().metadata = *std::move(finished);
+}
+
+void BackupReader::add_checked(const BackupReader& checker, std::uint64_t bytes) {
+  const Counts& added = checker.counts_;
+  counts_ = {counts_.keys + added.keys,     counts_.deleted + added.deleted, counts_.bytes + bytes,
+             counts_.atomic + added.atomic, counts_.items + added.items,     counts_.atomic_items + added.atomic_items};
+  faults_ += checker.faults_;
 }
 
 void BackupReader::read(std::uint32_t partition) {
@@ -61,6 +81,8 @@ bool BackupReader::visit_record(const Record& record, Location location) {
   if (is_client_key(record) || ring::classify(record.key) == ring::KeyKind::chunk)
     has_compressed_ = has_compressed_ || has_compressed_value(record, false);
   if (is_client_key(record)) return visit_plain(record, depth);
+  if (visitor_.chunk && ring::classify(record.key) == ring::KeyKind::chunk) return visitor_.chunk(record);
+  if (const auto key = visitor_.announced ? announced_in(record) : std::nullopt) return visit_announced(*key);
   if (auto clock = depth == 0 && visitor_.clock ? clock_in(record) : std::nullopt)
     visitor_.clock(partition, *std::move(clock));
   const bool atomic = chain_[depth].metadata.base && ring::is_register(ring::classify(record.key));
@@ -140,7 +162,7 @@ bool BackupReader::reject_foreign(const ChainLink& link, std::uint32_t partition
   if (!metadata.finished()) return false;
   const auto path = partition_path(directory, partition);
   const auto expected = metadata.checksums.find(path.filename());
-  if (expected == metadata.checksums.end() || expected->second == last_checksum(path)) return false;
+  if (expected == metadata.checksums.end() || expected->second == last_checksum(path, metadata)) return false;
   if (!is_undamaged(directory, metadata, partition)) return false;
   report(local_error(path.string() + " belongs to another backup or partition").error());
   return true;
@@ -155,6 +177,16 @@ bool BackupReader::matches_metadata() const {
 void BackupReader::report(const Failure& damage) {
   ++faults_;
   observer_.skipped(damage);
+}
+
+bool BackupReader::visit_announced(const Record& record) {
+  const auto [bucket, key, collection] = client_names(record.key);
+  auto state = decode_state(record.states);
+  if (!state || !selection_.contains(bucket, key, collection)) return true;  // the key's own record reports damage
+  SavedKey saved{record.key, *std::move(state), {}, last_write_wins(metadata().buckets, bucket)};
+  for (const large::Manifest& value : manifests_of(saved.state))
+    saved.large_values.push_back({value, std::vector<Location>(chunk_count(value))});
+  return visitor_.announced(std::move(saved));
 }
 
 bool BackupReader::visit_plain(const Record& record, std::size_t depth) {

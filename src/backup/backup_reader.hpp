@@ -23,6 +23,11 @@ class BackupReader {
     std::function<bool(api::AtomicItem)> deleted_atomic;
     /// Takes the clock of a partition in the newest backup.
     std::function<void(std::uint32_t, causal::VersionVector)> clock;
+    /// For an archive, take the number of each partition before its records, each key that is announced before its
+    /// chunks, and each chunk. An announced key has no locations of chunks.
+    std::function<bool(std::uint32_t)> partition;
+    std::function<bool(SavedKey)> announced;
+    std::function<bool(const Record&)> chunk;
   };
 
   BackupReader(Chain chain, Observer& observer, Selection selection = {}, Visitor visitor = {});
@@ -36,6 +41,10 @@ class BackupReader {
   void read_atomic();
   /// Checks and visits the next record of a file. Returns false if the visitor does.
   bool visit_record(const Record& record, Location location);
+  /// Counts a file of so many bytes that `checker` has visited, in place of reading it.
+  void add_checked(const BackupReader& checker, std::uint64_t bytes);
+  /// Returns the newest manifest. That of an archive is finished once read_all() has reached its proper end.
+  const Metadata& metadata() const { return chain_.front().metadata; }
   /// Returns the totals so far. Keys count if they are selected.
   const Counts& counts() const { return counts_; }
   /// Returns whether the totals of all files are those in backup.json, as far as a selection or a chain can tell.
@@ -54,6 +63,7 @@ class BackupReader {
   bool is_deleted(BytesView key, bool atomic);
   void read_file(std::size_t depth, std::uint32_t partition);
   bool visit_plain(const Record& record, std::size_t depth);
+  bool visit_announced(const Record& record);
   bool visit_atomic(const Record& record, std::size_t depth);
   /// Reports an undamaged file that is not the one which backup.json names, and returns whether it did.
   bool reject_foreign(const ChainLink& link, std::uint32_t partition);

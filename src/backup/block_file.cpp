@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "backup/archive_reader.hpp"
+#include "backup/archive_writer.hpp"
 #include "base/ensure.hpp"
 
 namespace starling::backup {
@@ -15,20 +17,21 @@ std::string first_line(int format) { return fmt::format("starling backup, format
 
 struct BlockFile {
   std::filesystem::path path;
-  File file;
-  std::uint64_t size{};
+  ArchiveReader* archive{};
+  std::optional<PiecedFile> file{};  ///< unless it is in an archive
   std::uint64_t offset{};
 
   /// Opens a file and checks its first line.
   static Outcome<BlockFile> open(const std::filesystem::path& name, const Metadata& metadata) {
-    auto opened = File::open(name, "re");
+    BlockFile input{name, metadata.input.get()};
+    const auto opened =
+        metadata.input ? metadata.input->open(name.filename())
+                       : PiecedFile::open(name).transform([&](PiecedFile found) { input.file = std::move(found); });
     if (!opened) return std::unexpected(opened.error());
-    std::error_code error;
-    const std::uint64_t bytes = std::filesystem::file_size(name, error);
     const std::string expected = first_line(file_format(metadata));
-    const auto line = opened->read(0, expected.size());
+    const auto line = input.take(expected.size());
     if (!line) return std::unexpected(line.error());
-    if (!error && *line == expected) return BlockFile{name, *std::move(opened), bytes, expected.size()};
+    if (*line == expected) return input;
     if (*line == first_line(metadata.encrypted() ? backup_format : encrypted_format))
       return local_error(fmt::format("{} belongs to another backup: it is {}encrypted", name.string(),
                                      metadata.encrypted() ? "not " : ""));
@@ -36,9 +39,11 @@ struct BlockFile {
   }
 
   Outcome<std::string> take(std::uint64_t bytes) {
-    if (bytes > size - offset) return local_error(path.string() + " is truncated");
-    return file.read(std::exchange(offset, offset + bytes), bytes);
+    const std::uint64_t from = std::exchange(offset, offset + bytes);
+    return file ? file->read(from, bytes) : archive->read(bytes);
   }
+
+  bool at_end() const { return file ? offset == file->size() : archive->at_end_of_file(); }
 
   BlockReader blocks(const Metadata& metadata) {
     std::optional<security::FileDecryptor> decryptor;
@@ -51,7 +56,7 @@ struct BlockFile {
 
 Outcome<BlockWriter> create_block_file(const std::filesystem::path& path, const Metadata& metadata) {
   ensure(metadata.keys.match(metadata.recipients), "every file of a backup has the recipients in its backup.json");
-  auto file = stage_backup_file(path);
+  auto file = stage_backup_file(path, metadata);
   if (!file) return std::unexpected(file.error());
   file->write(first_line(file_format(metadata)));
   return BlockWriter(*std::move(file), metadata.keys, path.filename().native());
@@ -66,10 +71,10 @@ Outcome<std::uint64_t> read_block_file(const std::filesystem::path& path, const 
     if (!block) return std::unexpected(block.error());
     if (!*block) break;
     if ((*block)->kind == MessageKind::data && !visit(**block, input->offset - (*block)->stored_bytes))
-      return input->size;
+      return input->file ? input->file->size() : input->offset;
   }
-  if (input->offset != input->size) return local_error(path.string() + " is damaged: data after its last block");
-  return input->size;
+  if (!input->at_end()) return local_error(path.string() + " is damaged: data after its last block");
+  return input->offset;
 }
 
 Outcome<std::string> read_note(const std::filesystem::path& path, const Metadata& metadata,
@@ -78,25 +83,26 @@ Outcome<std::string> read_note(const std::filesystem::path& path, const Metadata
   if (!input) return std::unexpected(input.error());
   BlockReader blocks = input->blocks(metadata);
   if (const auto start = blocks.next(); !start) return std::unexpected(start.error());
-  const std::uint64_t end = note_end.value_or(input->size - block_header_bytes);
-  const auto word = input->file.read(end - sizeof(std::uint64_t), sizeof(std::uint64_t));
+  PiecedFile& file = input->file.value();
+  const std::uint64_t end = note_end.value_or(file.size() - block_header_bytes);
+  const auto word = file.read(end - sizeof(std::uint64_t), sizeof(std::uint64_t));
   if (!word) return word;
   const std::uint64_t length = ByteReader(*word).fixed64();
   if (length > end) return local_error(path.string() + " is truncated or damaged");
-  const auto message = input->file.read(end - length, length);
+  const auto message = file.read(end - length, length);
   if (!message) return message;
   auto note = blocks.decryptor().open_note(*message);
   if (!note) return local_error(path.string() + " is damaged: invalid index");
   return *std::move(note);
 }
 
-std::string last_checksum(const std::filesystem::path& path) {
-  std::error_code error;
-  const std::uint64_t size = std::filesystem::file_size(path, error);
-  auto file = File::open(path, "re");
-  if (error || !file || size < block_header_bytes) return {};
-  const auto word = file->read(size - sizeof(std::uint64_t), sizeof(std::uint64_t));
-  return word ? fmt::format("{:016x}", ByteReader(*word).fixed64()) : "";
+std::string last_checksum(const std::filesystem::path& path, const Metadata& metadata) {
+  std::string word;
+  if (metadata.input || metadata.output)
+    word = (metadata.input ? metadata.input->ends() : metadata.output->ends()).of(path.filename());
+  else if (auto file = PiecedFile::open(path); file && file->size() >= block_header_bytes)
+    word = file->read(file->size() - sizeof(std::uint64_t), sizeof(std::uint64_t)).value_or("");
+  return word.size() == sizeof(std::uint64_t) ? fmt::format("{:016x}", ByteReader(word).fixed64()) : "";
 }
 
 Outcome<> save_encrypted(const std::filesystem::path& path, std::string_view content, Metadata& metadata) {
@@ -105,7 +111,7 @@ Outcome<> save_encrypted(const std::filesystem::path& path, std::string_view con
   blocks->write(content);
   blocks->finish();
   auto saved = blocks->file().commit_as(path);
-  metadata.checksums[path.filename()] = last_checksum(path);
+  metadata.checksums[path.filename()] = last_checksum(path, metadata);
   return saved;
 }
 
@@ -117,7 +123,7 @@ Outcome<std::string> load_encrypted(const std::filesystem::path& path, const Met
   });
   if (!read) return std::unexpected(read.error());
   const auto expected = metadata.checksums.find(path.filename());
-  if (expected == metadata.checksums.end() || expected->second != last_checksum(path))
+  if (expected == metadata.checksums.end() || expected->second != last_checksum(path, metadata))
     return local_error(path.string() + " belongs to another backup");
   return content;
 }

@@ -16,7 +16,7 @@ Outcome<std::uint64_t> read_block_file(const std::filesystem::path& path, const 
 Outcome<std::string> read_note(const std::filesystem::path& path, const Metadata& metadata,
                                std::optional<std::uint64_t> note_end = {});
 /// Returns the checksum with which a file ends, which covers all of it; empty if the file cannot be read.
-std::string last_checksum(const std::filesystem::path& path);
+std::string last_checksum(const std::filesystem::path& path, const Metadata& metadata);
 
 /// Writes a small file of an encrypted backup, and records its checksum.
 Outcome<> save_encrypted(const std::filesystem::path& path, std::string_view content, Metadata& metadata);

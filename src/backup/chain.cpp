@@ -68,11 +68,16 @@ Outcome<Chain> load_chain(const std::filesystem::path& directory, const FileKeys
                       found ? path.string() + " holds another backup" : found.error().error.message));
     chain.push_back({path, *std::move(found)});
   }
+  return with_keys(std::move(chain), keys);
+}
+
+Outcome<Chain> with_keys(Chain chain, const FileKeys& keys) {
   for (auto& [path, metadata] : chain) {
     metadata.keys = keys;
     if (metadata.recipients != chain.front().metadata.recipients)
       return local_error(fmt::format("{} is {}, unlike {}: a backup.json is damaged", path.string(),
-                                     security::describe_encryption(metadata.recipients), directory.string()));
+                                     security::describe_encryption(metadata.recipients),
+                                     chain.front().directory.string()));
     if (metadata.encrypted() && keys.decrypts() && !keys.match(metadata.recipients))
       return usage_error(fmt::format("{} is {}, but the given private key is {}: name the right one", path.string(),
                                      security::describe_encryption(metadata.recipients),

@@ -9,7 +9,7 @@
 namespace starling::backup {
 
 /// Sends the requests of backup and restore through the client library.
-class ClientCluster final : public Cluster {
+class ClientCluster : public Cluster {
  public:
   ClientCluster(const Environment& environment, std::uint32_t partitions)
       : environment_(environment), backup_(environment.client, partitions) {}

@@ -97,10 +97,8 @@ Outcome<std::string> ExportReader::take(std::uint64_t bytes) {
   return *std::move(taken);
 }
 
-Outcome<> decrypt_export(const std::string& path, const FileKeys& keys, File* output) {
-  auto input = os::LineReader::open(path, os::LineReader::Gzip::decompress);
-  if (!input) return usage_error(input.error());
-  for (ExportReader lines(path, *std::move(input), keys, output != nullptr);;) {
+Outcome<> decrypt_export(const std::string& path, os::LineReader input, const FileKeys& keys, File* output) {
+  for (ExportReader lines(path, std::move(input), keys, output != nullptr);;) {
     const auto line = lines.next();
     if (!line) return std::unexpected(line.error());
     if (!lines.encrypted()) return usage_error(path + " is not an encrypted export, or has other data after its end");

@@ -69,6 +69,6 @@ class ExportReader {
 };
 
 /// Checks a whole encrypted export as far as the keys allow, and writes its lines to `output` unless that is null.
-Outcome<> decrypt_export(const std::string& path, const FileKeys& keys, File* output);
+Outcome<> decrypt_export(const std::string& path, os::LineReader input, const FileKeys& keys, File* output);
 
 }  // namespace starling::backup

@@ -5,35 +5,11 @@
 #include <set>
 
 #include "backup/collections.hpp"
-#include "backup/name_set.hpp"
 #include "backup/saved_atomic.hpp"
 #include "format/key.hpp"
 
 namespace starling::backup {
 namespace {
-
-/// Returns the selected keys of a backup that proves the absence of all others.
-Outcome<NameSet> saved_names(const Chain& chain, const RestoreOptions& options, Observer& observer) {
-  const auto refuse = [&](std::string_view fault) {
-    return local_error(fmt::format(
-        "the backup in {} {}, so --exact changed nothing: --replace restores the keys that it has, and removes none",
-        options.directory, fault));
-  };
-  if (!chain.front().metadata.finished()) return refuse("is unfinished");
-  if (chain.front().metadata.may_lack_writes()) return refuse("may lack acknowledged writes");
-  NameSet names;
-  const auto add = [&](BytesView key) {
-    names.add(key);
-    return !observer.cancelled();
-  };
-  BackupReader reader(chain, observer, options,
-                      {[&](const SavedKey& saved) { return add(saved.key); },
-                       [&](const api::AtomicItem& item) { return add(register_name(item)); }});
-  reader.read_all([&] { return !observer.cancelled(); });
-  if (observer.cancelled()) return local_error("interrupted");
-  if (reader.damaged() || !reader.matches_metadata()) return refuse("is damaged");
-  return names;
-}
 
 /// Visits the items of a listing, each with its bucket, until `visit` returns false.
 template <class Page>
@@ -54,13 +30,34 @@ Outcome<> list_keys(const Observer& observer, api::ScanOptions options, const au
 
 }  // namespace
 
-Outcome<> visit_extra_keys(const Environment& environment, const Chain& chain, const RestoreOptions& options,
+std::unexpected<Failure> exact_refusal(const ChainLink& backup, std::string_view fault) {
+  return local_error(fmt::format(
+      "the backup in {} {}, so --exact changed nothing: --replace restores the keys that it has, and removes none",
+      backup.directory.string(), fault));
+}
+
+Outcome<NameSet> saved_names(const Chain& chain, const RestoreOptions& options, Observer& observer) {
+  if (!chain.front().metadata.finished()) return exact_refusal(chain.front(), "is unfinished");
+  if (chain.front().metadata.may_lack_writes()) return exact_refusal(chain.front(), "may lack acknowledged writes");
+  NameSet names;
+  const auto add = [&](BytesView key) {
+    names.add(key);
+    return !observer.cancelled();
+  };
+  BackupReader reader(chain, observer, options,
+                      {[&](const SavedKey& saved) { return add(saved.key); },
+                       [&](const api::AtomicItem& item) { return add(register_name(item)); }});
+  reader.read_all([&] { return !observer.cancelled(); });
+  if (observer.cancelled()) return local_error("interrupted");
+  if (reader.damaged() || !reader.matches_metadata()) return exact_refusal(chain.front(), "is damaged");
+  return names;
+}
+
+Outcome<> visit_extra_keys(const Environment& environment, NameSet& names, const RestoreOptions& options,
                            const BackupReader::Visitor& visitor) {
-  auto names = saved_names(chain, options, environment.observer);
-  if (!names) return std::unexpected(names.error());
   Outcome<bool> saved;
   const auto unless_saved = [&](BytesView key, const auto& visit) {
-    if (saved) saved = names->contains(key);
+    if (saved) saved = names.contains(key);
     return saved && (*saved || visit());
   };
   const auto scan_values = [&](api::ScanOptions scan, api::Callback<api::ScanPage> then) {

@@ -47,12 +47,15 @@ Outcome<std::string> File::read(std::uint64_t offset, std::size_t bytes) {
 }
 
 void File::write(std::string_view bytes) {
-  if (written_ && !bytes.empty() && std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size())
+  if (!written_ || bytes.empty()) return;
+  if (sink_ != nullptr)
+    written_ = sink_->write(bytes);
+  else if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size())
     written_ = file_error(path_, "written");
 }
 
 Outcome<> File::flush() {
-  if (written_ && std::fflush(file_.get()) != 0) written_ = file_error(path_, "written");
+  if (written_ && file_ && std::fflush(file_.get()) != 0) written_ = file_error(path_, "written");
   return written_;
 }
 
@@ -63,6 +66,7 @@ Outcome<> File::sync() {
 }
 
 Outcome<> File::commit_as(const std::string& path) {
+  if (sink_ != nullptr) return written_ ? sink_->commit() : written_;
   if (sync() && std::rename(path_.c_str(), path.c_str()) != 0) written_ = file_error(path, "written");
   return written_;
 }

@@ -1,5 +1,6 @@
 #include "backup/find_origin.hpp"
 
+#include "backup/archive_reader.hpp"
 #include "backup/partition_file.hpp"
 #include "base/hash.hpp"
 #include "causal/parts.hpp"
@@ -23,8 +24,11 @@ SavedDots saved_dots(const Chain& chain, std::uint32_t partition) {
   return dots;
 }
 
+}  // namespace
+
 Outcome<bool> partition_collides(const Environment& environment, const Chain& chain, std::uint32_t partition) {
   api::Backup backup(environment.client, chain.front().metadata.partitions);
+  const auto& archive = chain.front().metadata.input;
   Bytes cursor;
   // One replica suffices for a sample of the writes, and answers whenever the restore can write.
   Prefetcher<api::StoredPage> pages(environment.observer, [&](api::Callback<api::StoredPage> then) {
@@ -39,6 +43,7 @@ Outcome<bool> partition_collides(const Environment& environment, const Chain& ch
     for (const Record& record : page->items) {
       const auto state = causal::join_parts(record.states);
       if (!state || state->siblings.empty()) continue;
+      if (!saved && archive) archive->sample([&] { saved = saved_dots(chain, partition); });
       if (!saved) saved = saved_dots(chain, partition);
       if (saved->collides(record.key, *state)) return true;
       related = related || saved->shares_actor(*state);
@@ -48,12 +53,11 @@ Outcome<bool> partition_collides(const Environment& environment, const Chain& ch
   return false;
 }
 
-}  // namespace
-
 Outcome<Origin> find_origin(const Environment& environment, const Chain& chain, const std::string& cluster_id) {
   const Metadata& metadata = chain.front().metadata;
   if (metadata.cluster == cluster_id) return Origin{};
   Origin origin{.foreign_id = hash64(metadata.cluster) | 1};
+  if (metadata.input) return origin;
   const auto ring = environment.client.ring();
   if (!ring) return cluster_error(ring.error());
   if (ring->assignment.size() != metadata.partitions) return origin;  // a fork keeps the partitions

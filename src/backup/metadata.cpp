@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <fstream>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
+#include "backup/archive_writer.hpp"
 #include "backup/block_file.hpp"
 #include "backup/json_bytes.hpp"
 #include "base/hash.hpp"
@@ -101,12 +101,15 @@ bool holds_backup(const std::filesystem::path& directory) {
 
 Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
   const std::string path = metadata_path(directory);
-  std::ifstream file(path);
-  if (!file)
-    return usage_error(fmt::format("there is no backup in {}: {}", directory.string(),
-                                   file_error(path, "read").error().error.message));
+  const auto text = PiecedFile::read_whole(path);
+  if (!text)
+    return usage_error(fmt::format("there is no backup in {}: {}", directory.string(), text.error().error.message));
+  return parse_metadata(*text, path);
+}
+
+Outcome<Metadata> parse_metadata(std::string_view text, const std::string& path) {
   try {
-    const auto json = nlohmann::ordered_json::parse(file);
+    const auto json = nlohmann::ordered_json::parse(text);
     const int format = json.at("starling_backup");
     if (format < 1 || format > shared_contexts_format)
       return usage_error(fmt::format("{} has format {}, and this release reads up to {}: use a newer kvcli", path,
@@ -125,7 +128,8 @@ Outcome<Metadata> load_metadata(const std::filesystem::path& directory) {
                       .r = json.value("r", 0U),
                       .r_needed = json.value("r_needed", 0U),
                       .version_lead = std::chrono::milliseconds(json.value("version_lead_ms", std::int64_t{0})),
-                      .sequence = json.value("sequence", std::uint64_t{0})};
+                      .sequence = json.value("sequence", std::uint64_t{0}),
+                      .streamed = json.value("streamed", false)};
     if (metadata.finished()) metadata.counts = {json.at("keys"), json.at("deleted"), json.at("bytes")};
     if (metadata.encrypted() || (format >= atomic_items_format && json.contains("encrypted_to")))
       metadata.recipients = json.at("encrypted_to").get<security::Fingerprints>();
@@ -170,6 +174,7 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     if (!metadata.encrypted()) json["buckets"] = encode_all_defaults(metadata.buckets);
   }
   if (metadata.version_lead > 0ms) json["version_lead_ms"] = metadata.version_lead.count();
+  if (metadata.streamed) json["streamed"] = true;
   if (metadata.sequence > 0) json["sequence"] = metadata.sequence;
   if (metadata.encrypted()) json["encrypted_to"] = metadata.recipients;
   if (const auto& base = metadata.base)
@@ -178,20 +183,22 @@ Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& 
     json["users"] = metadata.users;
     if (!metadata.encrypted()) json["users_checksum"] = metadata.users_checksum;
   }
-  auto file = stage_backup_file(metadata_path(directory));
+  auto file = stage_backup_file(metadata_path(directory), metadata);
   if (!file) return std::unexpected(file.error());
   file->write(json.dump(2) + '\n');
-  if (auto saved = file->commit_as(metadata_path(directory)); !saved) return saved;
+  if (auto saved = file->commit_as(metadata_path(directory)); !saved || metadata.output) return saved;
   auto entries = File::open(directory / ".", "re");
   return entries ? entries->sync() : std::unexpected(entries.error());
 }
 
-Outcome<File> stage_backup_file(const std::filesystem::path& path) {
+Outcome<File> stage_backup_file(const std::filesystem::path& path, const Metadata& metadata) {
+  if (metadata.output) return metadata.output->create(path.filename());
   std::error_code ignored;
   return File::stage(path, std::filesystem::exists(path, ignored) ? path.string() : metadata_path(path.parent_path()));
 }
 
 Outcome<> save_encrypted_buckets(const std::filesystem::path& directory, Metadata& metadata) {
+  metadata.checksums.erase("buckets");
   if (!metadata.encrypted() || metadata.buckets.empty()) return {};
   return save_encrypted(directory / "buckets", encode_all_defaults(metadata.buckets).dump(), metadata);
 }

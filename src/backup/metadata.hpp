@@ -5,6 +5,7 @@
 #include <ctime>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -31,6 +32,9 @@ inline constexpr int encrypted_format = 6;
 inline constexpr int atomic_items_format = 7;
 /// Likewise marks a backup with blocks of core/shared_contexts.hpp.
 inline constexpr int shared_contexts_format = 8;
+
+class ArchiveReader;
+class ArchiveWriter;
 
 struct Counts {
   std::uint64_t keys{};  ///< plain keys with a value
@@ -77,6 +81,10 @@ struct Metadata {
   /// See backup/version_lead.hpp.
   std::chrono::milliseconds version_lead{};
   std::uint64_t sequence{};  ///< the place of a scheduled backup among those of its directory; 0 for any other
+  bool streamed{};           ///< written as an archive, which announces its large values
+  /// If one is set, the files come from or go to that archive, and the directory is only a name for messages.
+  std::shared_ptr<ArchiveReader> input{};
+  std::shared_ptr<ArchiveWriter> output{};
 
   /// Returns a hash that identifies a finished backup with its chain.
   std::string id() const;
@@ -96,10 +104,12 @@ bool same_defaults(const api::BucketDefaults& one, const api::BucketDefaults& ot
 /// Returns whether a backup was started in the directory.
 bool holds_backup(const std::filesystem::path& directory);
 Outcome<Metadata> load_metadata(const std::filesystem::path& directory);
+/// Decodes the text of backup.json. `path` names it in errors.
+Outcome<Metadata> parse_metadata(std::string_view text, const std::string& path);
 /// Writes backup.json atomically and syncs the directory.
 Outcome<> save_metadata(const std::filesystem::path& directory, const Metadata& metadata);
 /// Stages a file of a backup with the owner and mode of the file that it replaces, or else of backup.json.
-Outcome<File> stage_backup_file(const std::filesystem::path& path);
+Outcome<File> stage_backup_file(const std::filesystem::path& path, const Metadata& metadata);
 
 /// Save and load the bucket defaults of an encrypted backup, which backup.json omits. They do nothing for others.
 Outcome<> save_encrypted_buckets(const std::filesystem::path& directory, Metadata& metadata);

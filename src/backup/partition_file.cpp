@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "backup/core/shared_contexts.hpp"
+#include "backup/pieces.hpp"
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
 #include "format/key.hpp"
@@ -65,12 +66,11 @@ Outcome<std::string> read_index_state(const std::filesystem::path& path, const M
     if (note && !part_end) note->erase(0, FileSummary::bytes_in(*note));
     return note;
   }
-  auto file = File::open(path, "re");
+  auto file = PiecedFile::open(path);
   if (!file) return std::unexpected(file.error());
-  std::error_code error;
-  const std::uint64_t size = std::filesystem::file_size(path, error);
+  const std::uint64_t size = file->size();
   const std::uint64_t trailer = part_end.value_or(size - block_header_bytes) - index_trailer_bytes;
-  if (error || trailer > size) return local_error(path.string() + " is truncated");
+  if (trailer > size) return local_error(path.string() + " is truncated");
   const auto tail = file->read(trailer, index_trailer_bytes);
   if (!tail) return tail;
   const std::uint64_t length = ByteReader(*tail).fixed64();
@@ -172,7 +172,7 @@ Outcome<RowIndex> read_index(const std::filesystem::path& path, const Metadata& 
   const auto state = read_index_state(path, metadata);
   if (!state) return std::unexpected(state.error());
   const auto expected = metadata.checksums.find(path.filename());
-  if (expected != metadata.checksums.end() && expected->second != last_checksum(path))
+  if (expected != metadata.checksums.end() && expected->second != last_checksum(path, metadata))
     return local_error(path.string() + " is damaged, or belongs to another backup");
   auto index = decode_index(*state);
   if (!index) return local_error(path.string() + " is damaged: invalid index");
@@ -190,7 +190,7 @@ Outcome<RowIndex> read_index_part(const std::filesystem::path& path, const Metad
 
 Outcome<Record> read_record(const std::filesystem::path& directory, const Location& location) {
   const std::string path = partition_path(directory, location.partition);
-  auto file = File::open(path, "re");
+  auto file = PiecedFile::open(path);
   if (!file) return std::unexpected(file.error());
   auto bytes = file->read(location.offset, location.bytes);
   if (!bytes) return std::unexpected(bytes.error());

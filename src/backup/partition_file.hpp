@@ -25,6 +25,7 @@ class PartitionWriter {
   Outcome<> write(const std::vector<Record>& records, bool may_share);
   /// An encrypted file ends with a note of the summary and the index.
   Outcome<> finish(const FileSummary& summary);
+  std::uint64_t bytes() { return blocks_.file().position(); }
 
  private:
   PartitionWriter(std::filesystem::path path, BlockWriter blocks)

@@ -241,9 +241,8 @@ Outcome<ChainLink> rotate_backups(const Environment& environment, const Rotation
   // Other errors mean that the file system has no locks.
   if (flock(lock->descriptor(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     return local_error("the previous backup is still running");
-  const auto ring = environment.client.ring();
-  if (!ring) return cluster_error(ring.error());
-  if (ring->epoch == 0) return usage_error("the node belongs to no cluster yet: there is nothing to back up");
+  const auto ring = ring_to_back_up(environment);
+  if (!ring) return std::unexpected(ring.error());
   return Rotation(environment, options, ring->cluster_id).run();
 }
 

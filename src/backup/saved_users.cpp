@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include <fstream>
-#include <iterator>
-
 #include <nlohmann/json.hpp>
 
+#include "backup/archive_reader.hpp"
 #include "backup/block_file.hpp"
 #include "backup/json_bytes.hpp"
 #include "base/hash.hpp"
@@ -39,7 +37,7 @@ std::set<std::string> decode_buckets(const nlohmann::ordered_json& json) {
 Outcome<> save_users(const std::filesystem::path& directory, const std::vector<api::User>& users, Metadata& metadata) {
   const std::string path = users_path(directory, metadata);
   std::error_code ignored;
-  if (users.empty()) std::filesystem::remove(path, ignored);  // of an interrupted run
+  if (users.empty() && !metadata.output) std::filesystem::remove(path, ignored);  // of an interrupted run
   metadata.users = users.size();
   if (users.empty()) return {};
   auto json = nlohmann::ordered_json::array();
@@ -57,8 +55,8 @@ Outcome<> save_users(const std::filesystem::path& directory, const std::vector<a
   const std::string text = json.dump(2) + '\n';
   if (metadata.encrypted()) return save_encrypted(path, text, metadata);
   metadata.users_checksum = users_checksum(text);
-  const bool is_new = !std::filesystem::exists(path, ignored);
-  auto file = stage_backup_file(path);
+  const bool is_new = !metadata.output && !std::filesystem::exists(path, ignored);
+  auto file = stage_backup_file(path, metadata);
   if (!file) return std::unexpected(file.error());
   if (is_new) fchmod(file->descriptor(), 0600);  // an older release may have begun the backup, readable by all
   file->write(text);
@@ -69,12 +67,11 @@ Outcome<std::vector<api::User>> load_users(const std::filesystem::path& director
   std::vector<api::User> users;
   if (metadata.users == 0) return users;
   const std::string path = users_path(directory, metadata);
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return file_error(path, "read");
   const auto damaged = local_error(path + " is damaged, or belongs to another backup");
   try {
-    const auto text =
-        metadata.encrypted() ? load_encrypted(path, metadata) : std::string(std::istreambuf_iterator<char>(file), {});
+    const auto text = metadata.encrypted() ? load_encrypted(path, metadata)
+                      : metadata.input     ? metadata.input->kept("users.json")
+                                           : PiecedFile::read_whole(path);
     if (!text) return std::unexpected(text.error());
     if (metadata.locked()) return users;
     if (!metadata.encrypted() && users_checksum(*text) != metadata.users_checksum) return damaged;

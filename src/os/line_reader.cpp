@@ -83,13 +83,19 @@ LineReader::Read<std::optional<LineReader::Line>> LineReader::next() {
   }
 }
 
-LineReader::Read<std::string> LineReader::next_bytes(std::size_t count) {
+LineReader::Read<std::string_view> LineReader::peek(std::size_t count) {
   while (buffer_.size() - at_ < count) {
     const Read<bool> more = read_more();
     if (!more) return std::unexpected(more.error());
     if (!*more) break;
   }
-  std::string taken = buffer_.substr(at_, count);
+  return std::string_view(buffer_).substr(at_, count);
+}
+
+LineReader::Read<std::string> LineReader::next_bytes(std::size_t count) {
+  const auto bytes = peek(count);
+  if (!bytes) return std::unexpected(bytes.error());
+  std::string taken(*bytes);
   offset_ += taken.size();
   searched_ = at_ += taken.size();
   return taken;

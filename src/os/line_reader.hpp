@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "os/gunzip.hpp"
@@ -40,6 +41,8 @@ class LineReader {
   Read<std::optional<Line>> next();
   /// Returns the next bytes as they are; fewer at the end of the input.
   Read<std::string> next_bytes(std::size_t count);
+  /// Likewise, but leaves them to the next call, until which the result is valid.
+  Read<std::string_view> peek(std::size_t count);
 
   Encoding encoding() const { return detected_.encoding; }
   std::uint64_t bytes_read() const { return offset_; }  ///< up to the end of the last line

@@ -2,6 +2,7 @@
 
 import os
 import shutil
+import subprocess
 
 import two_releases
 from two_releases import RELEASED, TODAY
@@ -75,6 +76,13 @@ class Forks(two_releases.TwoReleases):
 
     def test_a_fork_and_backups_of_the_release(self):
         self.check_both_directions(*self.diverge(RELEASED), RELEASED)
+
+    def test_a_streamed_backup_between_a_fork_and_an_origin_that_both_run_the_release(self):
+        origin, fork = self.diverge(RELEASED)
+        with open(self.root / "backup.tar", "wb") as archive:
+            subprocess.run([TODAY["kvcli"], "-n", origin.settings["listen.client"], "backup", "-"], stdout=archive,
+                           check=True)
+        self.check_restore(origin, fork, self.root / "backup.tar")
 
     def test_a_fork_of_the_release_that_has_overwritten_its_colliding_writes(self):
         origin, fork = self.diverge(RELEASED)

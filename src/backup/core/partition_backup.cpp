@@ -15,7 +15,20 @@ constexpr std::uint64_t chunks_per_read = 4;
 constexpr int read_failures_max = 2;
 constexpr std::size_t index_part_entries = 8192;
 
+Bytes announcement_key() { return ring::join_names(ring::reserved_bucket, "row ahead"); }
+
 }  // namespace
+
+Record announcement_of(const Record& key) {
+  Record announcement{announcement_key(), key.states, key.values};
+  announcement.states.push_back(key.key);
+  return announcement;
+}
+
+std::optional<Record> announced_in(const Record& record) {
+  if (record.states.empty() || record.key != announcement_key()) return std::nullopt;
+  return Record{record.states.back(), {record.states.begin(), record.states.end() - 1}, record.values};
+}
 
 void PartitionBackup::next(api::Callback<Block> then) {
   if (!std::exchange(has_probed_, true)) {
@@ -45,7 +58,11 @@ void PartitionBackup::next(api::Callback<Block> then) {
                   });
     return;
   }
-  const large::Manifest value = pending_.back();
+  if (auto announcement = std::exchange(pending_.back().announcement, std::nullopt)) {
+    announced_[pending_.back().key] = pending_.back().state;
+    return then(Block{*std::move(announcement)});
+  }
+  const large::Manifest value = pending_.back().value;
   const std::uint64_t offset = progress_[value.upload].bytes;
   cluster_.read(value, {offset, std::min(chunks_per_read * value.chunk_bytes, value.bytes - offset)},
                 [this, then = std::move(then)](const api::Result<Bytes>& bytes) mutable { then(on_chunks(bytes)); });
@@ -70,23 +87,38 @@ PartitionBackup::Block PartitionBackup::on_page(api::StoredPage page) {
       if (compresses(record)) compress_atomic(record);
       if (!record.states.empty()) page_.items.push_back(std::move(record));
     } else if (is_client_key(record)) {
-      for (const large::Manifest& value : manifests_of(causal::join_parts(record.states).value_or(causal::Object()))) {
-        Progress& progress = progress_[value.upload];
-        progress.compress = compresses(record);
-        if (progress.failures >= read_failures_max)
-          rows_.back().sum = format::unknown_sum;  // the next backup tries again
-        else if (progress.bytes < value.bytes)
-          pending_.push_back(value);
-      }
       clock_.trim_context(record);
+      if (!add_pending(record, compresses(record)))
+        rows_.back().sum = format::unknown_sum;  // the next backup tries again
       page_.items.push_back(std::move(record));
     }
   }
   return finish_page({});
 }
 
+bool PartitionBackup::add_pending(const Record& record, bool compress) {
+  const causal::Object state = causal::join_parts(record.states).value_or(causal::Object());
+  std::vector<large::Manifest> values = manifests_of(state);
+  if (values.empty()) return true;
+  const bool readable = std::erase_if(values, [&](const large::Manifest& value) {
+                          return progress_[value.upload].failures >= read_failures_max;
+                        }) == 0;
+  // If a page is read again and the key has changed, all its chunks follow a new announcement.
+  const std::uint64_t dots = causal::fingerprint(state);
+  const bool announces = announces_ && readable && announced_[record.key] != dots;
+  if (announces) std::ranges::reverse(values);  // a restore takes them in the order of manifests_of()
+  for (const large::Manifest& value : values) {
+    Progress& progress = progress_[value.upload];
+    progress.compress = compress;
+    if (announces) progress.bytes = 0;
+    if (progress.bytes < value.bytes) pending_.push_back({value, record.key, {}, dots});
+  }
+  if (announces) pending_.back().announcement = announcement_of(record);
+  return readable;
+}
+
 api::Result<PartitionBackup::Block> PartitionBackup::on_chunks(const api::Result<Bytes>& bytes) {
-  const large::Manifest value = pending_.back();
+  const large::Manifest value = pending_.back().value;
   Progress& progress = progress_[value.upload];
   Block block;
   if (!bytes) {
@@ -94,6 +126,7 @@ api::Result<PartitionBackup::Block> PartitionBackup::on_chunks(const api::Result
     if (code != api::ErrorCode::not_found && code != api::ErrorCode::storage_failed) return bytes.error();
     // The value may have been replaced. The cursor has not moved, so the next call reads the same page again.
     ++progress.failures;
+    announced_.erase(pending_.back().key);
     pending_.clear();
     return block;
   }
@@ -110,6 +143,7 @@ PartitionBackup::Block PartitionBackup::finish_page(Block block) {
   if (!pending_.empty()) return block;
   std::ranges::move(page_.items, std::back_inserter(block));
   cursor_ = page_.cursor;
+  announced_.clear();
   for (const RowIndex::Row& row : rows_) {
     if (search_)
       search_->add(row);

@@ -14,6 +14,12 @@ namespace starling::backup {
 /// The buckets whose compression is off.
 using UncompressedBuckets = std::set<Bytes, std::less<>>;
 
+/// An archive is read only once, and the restore of a chunk needs its key. There, a copy of the key's record therefore
+/// *announces* its chunks, which follow without a gap. If they break off, the announcement is void.
+Record announcement_of(const Record& key);
+/// Returns the announced record, or nothing if this is no announcement.
+std::optional<Record> announced_in(const Record& record);
+
 /// Produces the records of one partition: its client keys, each after the chunks of its large values, and
 /// then its clock and its index. An incremental backup has only the changed keys, atomic ones among them. Items count
 /// as client keys; with many of them, blocks end with parts of the index.
@@ -37,6 +43,8 @@ class PartitionBackup {
         base_(std::move(base)),
         uncompressed_(std::move(uncompressed)) {}
 
+  /// Makes it announce the chunks of each key.
+  void announce_chunks() { announces_ = true; }
   bool done() const { return done_; }
   /// Returns whether the partition has atomic keys, which a full backup saves separately.
   bool met_atomic_keys() const { return met_atomic_keys_; }
@@ -45,6 +53,8 @@ class PartitionBackup {
 
  private:
   Block on_page(api::StoredPage page);
+  /// Queues the large values of a key that are not saved yet. Returns false if one has proved unreadable.
+  bool add_pending(const Record& record, bool compress);
   api::Result<Block> on_chunks(const api::Result<Bytes>& bytes);
   /// Appends the page's keys to `block` if all their chunks are saved.
   Block finish_page(Block block);
@@ -59,6 +69,13 @@ class PartitionBackup {
     bool compress{};
   };
 
+  struct Pending {
+    large::Manifest value;
+    Bytes key;
+    std::optional<Record> announcement{};  ///< of the key's first value, until it has been yielded
+    std::uint64_t state{};                 ///< a hash of the key's dots
+  };
+
   Cluster& cluster_;
   std::uint32_t partition_;
   bool single_pass_;
@@ -68,10 +85,12 @@ class PartitionBackup {
   std::vector<RowIndex::Row> rows_;     ///< of `page_`, also those that are not saved
   Bytes cursor_;                        ///< of `page_`
   api::StoredPage page_;
-  std::vector<large::Manifest> pending_;  ///< of `page_`; the last is being read
+  std::vector<Pending> pending_;  ///< of `page_`; the last is being read
   std::map<large::UploadId, Progress> progress_;
+  std::map<Bytes, std::uint64_t> announced_;  ///< Pending::state of the keys of `page_` whose announcements hold
   UncompressedBuckets uncompressed_;
   PartitionClock clock_;
+  bool announces_{};
   bool has_probed_{};
   bool done_{};
   bool met_atomic_keys_{};

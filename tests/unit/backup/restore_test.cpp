@@ -120,6 +120,42 @@ TEST_CASE("a large value that is replaced and swept during a backup is saved in 
   }
 }
 
+TEST_CASE("the last announcement of a key is followed by all its chunks, in the order of a restore") {
+  for (int moment = 0; moment < 9; ++moment) {
+    Store store;
+    set(store, Bytes(40, 'x'));
+    set(store, first_cut, false);
+    Actor actor(store);
+    PartitionBackup source(actor.cluster, 0);
+    source.announce_chunks();
+    std::optional<Record> announced, saved;
+    Values chunks;
+    for (int step = 0; !source.done(); ++step) {
+      source.next([&](const api::Result<PartitionBackup::Block>& block) {
+        for (const Record& record : block.value()) {
+          if (const auto key = announced_in(record)) {
+            announced = key;
+            chunks.clear();
+          }
+          if (ring::classify(record.key) == ring::KeyKind::chunk) chunks.push_back(record.key);
+          if (is_client_key(record)) saved = record;
+        }
+      });
+      actor.run();
+      if (step != moment) continue;
+      set(store, final_cut);
+      sweep(store, 2);
+    }
+    Values expected;
+    for (const large::Manifest& value : manifests_of(decode_state(saved.value().states).value()))
+      for (std::uint64_t number = 0; number < chunk_count(value); ++number)
+        expected.push_back(large::key_of_chunk(value.upload, number).bytes);
+    CHECK(announced.value().key == saved->key);
+    CHECK(announced->states == saved->states);
+    CHECK(chunks == expected);
+  }
+}
+
 TEST_CASE("a value that has lost a chunk is named by a backup and repaired by a restore") {
   Store store;
   set(store, first_cut);

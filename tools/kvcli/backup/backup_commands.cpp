@@ -1,5 +1,9 @@
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <csignal>
+
+#include "backup/archive.hpp"
 #include "backup/backup.hpp"
 #include "backup/export_file.hpp"
 #include "backup/rotation.hpp"
@@ -48,7 +52,24 @@ ExitCode run_backup_job(Session& session, const std::function<backup::Outcome<>(
   return run_job(session, {}, job);
 }
 
+ExitCode run_stream(Session& session, const backup::BackupOptions& options) {
+  if (options.base || !options.share.empty() || options.resume)
+    return report_usage(
+        "a backup to standard output is always a new, full one: --incremental, --share and --resume need a directory");
+  if (isatty(STDOUT_FILENO) == 1)
+    return report_usage("a backup is binary: redirect standard output, or name a directory");
+  (void)std::signal(SIGPIPE, SIG_IGN);  // a reader that has failed gets a message
+  return run_backup_job(session, [&](const backup::Environment& environment) {
+    return backup::File::open("-", "ae")
+        .and_then([&](backup::File output) { return backup::stream_backup(environment, options, std::move(output)); })
+        .transform([&](const backup::Metadata& taken) {
+          environment.observer.note(describe_backup(taken, "standard output"));
+        });
+  });
+}
+
 ExitCode run_backup(Session& session, const backup::BackupOptions& options) {
+  if (options.directory == "-") return run_stream(session, options);
   return run_backup_job(session, [&](const backup::Environment& environment) -> backup::Outcome<> {
     if (auto checked = check_shared_cluster(environment.client, options.share); !checked) return checked;
     const auto taken = backup::take_backup(environment, options);
@@ -91,30 +112,29 @@ ExitCode run_keygen(Session& session, const std::string& path) {
 }
 
 ExitCode run_decrypt(const std::string& path, const backup::FileKeys& keys) {
+  auto input = os::LineReader::open(path, os::LineReader::Gzip::decompress);
+  if (!input) return Console().finish(backup::usage_error(input.error()));
   auto output = backup::File::open("-", "ae");
-  const auto outcome = output ? backup::decrypt_export(path, keys, &*output) : std::unexpected(output.error());
+  const auto outcome =
+      output ? backup::decrypt_export(path, *std::move(input), keys, &*output) : std::unexpected(output.error());
   return Console().finish(outcome);
 }
 
-ExitCode verify_export(const std::string& path, const backup::FileKeys& keys) {
-  const auto outcome = backup::decrypt_export(path, keys, nullptr);
+ExitCode verify_export(const std::string& path, os::LineReader input, const backup::FileKeys& keys) {
+  const auto outcome = backup::decrypt_export(path, std::move(input), keys, nullptr);
   if (outcome) say(fmt::format("an encrypted export: {}", keys.decrypts() ? "whole and sound" : checksums_only));
   return Console().finish(outcome);
 }
 
-ExitCode run_verify(const std::string& directory, const backup::FileKeys& keys) {
-  if (std::error_code ignored; directory == "-" || std::filesystem::is_regular_file(directory, ignored))
-    return verify_export(directory, keys);
+ExitCode verify_chain(const backup::Outcome<backup::Chain>& chain, const backup::FileKeys& keys) {
   Console console;
-  const auto chain = backup::load_chain(directory, keys);
   if (!chain) return console.finish(std::unexpected(chain.error()));
   for (const auto& [path, older] : std::span(*chain).subspan(1))
     console.note(fmt::format("needs the {} backup of {} in {}", older.base ? "incremental" : "full", older.begun,
                              path.string()));
-  const auto counts = backup::verify_backup(*chain, console);
-  if (!counts) return console.finish(std::unexpected(counts.error()));
-  backup::Metadata found = chain->front().metadata;
-  found.counts = *counts;
+  const auto verified = backup::verify_backup(*chain, console);
+  if (!verified) return console.finish(std::unexpected(verified.error()));
+  const backup::Metadata& found = *verified;
   if (keys.decrypts() && !found.encrypted()) console.note("the backup is NOT encrypted");
   if (found.locked())
     console.note(fmt::format("{}: {}", security::describe_encryption(found.recipients), checksums_only));
@@ -126,9 +146,17 @@ ExitCode run_verify(const std::string& directory, const backup::FileKeys& keys) 
       : found.locked() ? "undamaged"
                        : "whole and sound";
   console.note(fmt::format("{} of cluster {}, begun at {}: {}",
-                           found.locked() ? bytes_in_words(counts->bytes) : format_counts(found), found.cluster,
+                           found.locked() ? bytes_in_words(found.counts.bytes) : format_counts(found), found.cluster,
                            found.begun, verdict));
   return ExitCode::ok;
+}
+
+ExitCode run_verify(const std::string& path, const backup::FileKeys& keys) {
+  if (!backup::names_stream(path)) return verify_chain(backup::load_chain(path, keys), keys);
+  auto input = backup::open_stream(path);
+  if (!input) return Console().finish(std::unexpected(input.error()));
+  if (!backup::is_archive(*input)) return verify_export(path, *std::move(input), keys);
+  return verify_chain(backup::open_archive(path, *std::move(input), keys), keys);
 }
 
 void add_rate(CLI::App* command, std::uint64_t& rate) {
@@ -170,7 +198,8 @@ void add_backup_commands(const Builder& build) {
                                             out->keys = keys;
                                             return run_backup(build.session, *out);
                                           });
-  save->add_option("directory", out->directory, "A new directory, or that of an interrupted backup")
+  save->add_option("directory", out->directory,
+                   "A new directory, or that of an interrupted backup; '-' writes a tar archive to standard output")
       ->type_name("DIRECTORY");
   add_rate(save, out->rate);
   save->add_option("--share", out->share, "Hard-link unchanged files of this older backup")->type_name("DIRECTORY");
@@ -186,7 +215,11 @@ void add_backup_commands(const Builder& build) {
   auto path = std::make_shared<std::string>();
   CLI::App* verify = add_decrypting_command(build, *save, "verify", "Check that every value in a backup is readable",
                                             [path](const backup::FileKeys& keys) { return run_verify(*path, keys); });
-  verify->add_option("directory", *path, "The backup, or an encrypted export")->required()->type_name("DIRECTORY");
+  verify
+      ->add_option("directory", *path,
+                   "The backup's directory or archive, or an encrypted export; '-' reads standard input")
+      ->required()
+      ->type_name("DIRECTORY");
   CLI::App* keygen =
       build.command(*save, "keygen", "Create a key pair for encrypted backups and exports", path, run_keygen);
   keygen->add_option("file", *path, "A new file for the private key; FILE.pub gets the public key")

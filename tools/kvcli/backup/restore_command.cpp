@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "backup/archive.hpp"
 #include "backup/backup.hpp"
 #include "backup/close_history.hpp"
 #include "backup/saved_users.hpp"
@@ -44,9 +45,12 @@ std::string selection_text(const backup::RestoreOptions& options) {
 ExitCode announce_restore(const backup::Metadata& metadata, const std::string& cluster,
                           const RestoreArguments& arguments) {
   const bool same = metadata.cluster == cluster;
-  say(fmt::format("the backup of {} with {} {}{}{}, of {} cluster, {}", metadata.begun, metadata.counts.all_keys(),
-                  metadata.base ? "changed " : "", metadata.counts.all_keys() == 1 ? "key" : "keys",
-                  metadata.counts.all_items() > 0 ? " and " + backup::count_items(metadata.counts.all_items()) : "",
+  const std::string content =
+      fmt::format(" with {} {}{}{}", metadata.counts.all_keys(), metadata.base ? "changed " : "",
+                  metadata.counts.all_keys() == 1 ? "key" : "keys",
+                  metadata.counts.all_items() > 0 ? " and " + backup::count_items(metadata.counts.all_items()) : "");
+  // An archive has its counts at its end.
+  say(fmt::format("the backup of {}{}, of {} cluster, {}", metadata.begun, metadata.input ? "" : content,
                   same ? "this" : "another", metadata.cluster));
   if (metadata.may_lack_writes())
     say(fmt::format("Acknowledged writes may be missing: it read {} of the {} replicas needed to find all.", metadata.r,
@@ -65,7 +69,7 @@ ExitCode announce_restore(const backup::Metadata& metadata, const std::string& c
                           "origin, saved values replace inherited ones, but keys deleted before the backup usually "
                           "stay: it has only the deletes whose tombstones still existed.",
                           cluster));
-    if (metadata.counts.atomic > 0 && arguments.options.collection.empty())
+    if ((metadata.counts.atomic > 0 || metadata.input) && arguments.options.collection.empty())
       say(same ? "Atomic keys keep their newer values, but deleted ones return."
                : "Atomic keys that clients wrote in this cluster keep their values, even older ones; absent ones are "
                  "restored.");
@@ -113,7 +117,7 @@ std::string dry_run_text(const backup::RestoreCounts& counts) {
                      counts.unchanged + counts.kept + counts.atomic_kept);
 }
 
-backup::Outcome<> restore_all(const backup::Environment& environment, const backup::Chain& chain,
+backup::Outcome<> restore_all(const backup::Environment& environment, backup::Chain& chain,
                               const backup::RestoreOptions& options, const std::string& cluster, Format format) {
   const backup::Metadata& metadata = chain.front().metadata;
   backup::Observer& observer = environment.observer;
@@ -121,7 +125,7 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
   const auto keys = backup::restore_backup(environment, chain, options, cluster, counts);
   if (format == Format::json) print_as<documents::Restore>(counts);
   if (!keys && (observer.cancelled() || keys.error().kind != backup::Failure::Kind::local ||
-                options.mode == RestoreMode::exact)) {
+                options.mode == RestoreMode::exact || (metadata.input && !metadata.finished()))) {
     if (metadata.users > 0)
       observer.note(backup::count_users(metadata.users) + " not restored, because the keys are incomplete");
     return std::unexpected(keys.error());
@@ -142,13 +146,17 @@ backup::Outcome<> restore_all(const backup::Environment& environment, const back
 
 /// Returns the chain of a backup that the keys can read, with its bucket defaults.
 backup::Outcome<backup::Chain> open_chain(const backup::RestoreOptions& options, const backup::FileKeys& keys) {
-  auto chain = backup::load_chain(options.directory, keys);
+  const std::string& path = options.directory;
+  const auto open_archive = [&](os::LineReader input) { return backup::open_archive(path, std::move(input), keys); };
+  auto chain =
+      backup::names_stream(path) ? backup::open_stream(path).and_then(open_archive) : backup::load_chain(path, keys);
   if (!chain) return chain;
   backup::Metadata& metadata = chain->front().metadata;
   if (metadata.locked())
-    return backup::missing_key_error(options.directory, security::describe_encryption(metadata.recipients));
+    return backup::missing_key_error(chain->front().directory.string(),
+                                     security::describe_encryption(metadata.recipients));
   if (keys.decrypts() && !metadata.encrypted()) say("the backup is NOT encrypted");
-  const auto loaded = backup::load_encrypted_buckets(options.directory, metadata);
+  const auto loaded = backup::load_encrypted_buckets(chain->front().directory, metadata);
   if (loaded) return chain;
   const std::string fault = "the bucket defaults are lost: " + loaded.error().error.message;
   if (!options.keep_defaults || options.mode == RestoreMode::exact)
@@ -175,7 +183,7 @@ ExitCode run_restore(Session& session, const RestoreArguments& arguments, const 
   if (options.directory.empty()) return report_usage("directory is required");
   if (options.min_ttl && options.mode == RestoreMode::join)
     return report_usage("--min-ttl writes values anew: add --missing, --replace or --exact");
-  const auto chain = open_chain(options, keys);
+  auto chain = open_chain(options, keys);
   if (!chain) return Console().finish(std::unexpected(chain.error()));
   const auto ring = session.client().and_then([](api::Client* client) { return client->ring(); });
   if (!ring) return report(ring.error());
@@ -196,7 +204,8 @@ void add_restore_command(const Builder& build) {
                                                in->options.buckets = buckets_of(build, in->buckets);
                                                return run_restore(build.session, *in, keys);
                                              });
-  restore->add_option("directory", in->options.directory, "The backup")->type_name("DIRECTORY");
+  restore->add_option("directory", in->options.directory, "The backup's directory or archive; '-' reads standard input")
+      ->type_name("DIRECTORY");
   tools::add_flag(*restore, protocol::prefix, in->options.prefix);
   restore->add_option("--collection", in->options.collection, "Only this collection; --prefix then selects sort keys")
       ->type_name("NAME")
