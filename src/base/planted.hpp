@@ -263,6 +263,12 @@ enum class Bug : std::uint8_t {
   // change feed
   feed_skips_unread,
   feed_ignores_reaping,
+
+  // erasure
+  recycled_not_erased,
+  index_not_erased,
+  erased_on_full_disk,
+  remnants_not_awaited,
 };
 
 #ifdef STARLING_PLANTED_BUGS

@@ -16,7 +16,8 @@ bool is_any_of(const Command& command) {
 inline bool is_read(const Command& command) {
   return is_any_of<Get, GetDigest, Scan, CountHints, ListHints, CheckActors, ListActors, Survey, BuildTree, DropTree,
                    SumLeaves, ScanUnseen, ListDigests, RefuseReads, ListPartitions, Measure, LookForRoom, FindExpired,
-                   MeasureBuckets, GetDigests, ReadChanges, ListHeld, FindChanged, Rebase>(command);
+                   MeasureBuckets, GetDigests, ReadChanges, ListHeld, FindChanged, Rebase, FindRemnants, MarkFiles,
+                   EraseFiles>(command);
 }
 
 /// Returns whether the command reads so few items that it may pass a batch, like a Get.

@@ -168,7 +168,7 @@ Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::
   const std::size_t bytes_before = bytes_;
   auto complete_to = rows.read_rows(engine_, [&](const ring::Key& key, BytesView row) -> Result<RowPage::Verdict> {
     ++rows_walked_;
-    const auto object = decode_row(key.token, key.bytes, row, &baselines_);
+    const auto object = decode_row(key.token, row, &baselines_);
     if (!object) return std::unexpected(object.error());
     for (const causal::Sibling& sibling : object->siblings) held.add(sibling.dot);
     return take_row(key, row, partition.since, bytes_max, page);
@@ -178,14 +178,14 @@ Result<Result<ChangedRows>> ChangeSearch::walk(const Partition& partition, std::
 
 Result<RowPage::Verdict> ChangeSearch::take_row(const ring::Key& key, BytesView row, const causal::Seen& known,
                                                 std::size_t bytes_max, ChangedRows& page) {
-  const auto object = open_row(key.token, key.bytes, row);
+  const auto object = open_row(key.token, row);
   if (!object) return std::unexpected(object.error());
   const auto is_new = causal::holds_unseen(*object, known);
   if (!is_new) return std::unexpected(is_new.error());
   if (!*is_new) return RowPage::Verdict::passed_over;
   Bytes plain(*object);
   if (causal::names_baseline(plain)) {  // which another site lacks
-    const auto decoded = decode_row(key.token, key.bytes, row, &baselines_);
+    const auto decoded = decode_row(key.token, row, &baselines_);
     if (!decoded) return std::unexpected(decoded.error());
     plain = causal::encode(*decoded);
   }

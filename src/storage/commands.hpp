@@ -16,6 +16,7 @@
 #include "format/key.hpp"
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
+#include "storage/erasure_commands.hpp"
 #include "storage/feed_commands.hpp"
 #include "storage/healing_commands.hpp"
 #include "storage/item_scan.hpp"
@@ -328,7 +329,8 @@ struct Command
                    MoveHints, CheckActors, ListActors, DoubtActors, SaveRecord, Survey, BuildTree, DropTree, SumLeaves,
                    ScanUnseen, ListDigests, MergePage, Reap, Recover, RefuseReads, ListPartitions, Measure,
                    DropPartition, LookForRoom, MarkVerified, FindExpired, MeasureBuckets, GetDigests, RemoveExpired,
-                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent, StripRows, Rebase> {
+                   ReadChanges, ListHeld, FindChanged, MergeLinked, DeleteAbsent, StripRows, Rebase, FindRemnants,
+                   MarkFiles, EraseFiles> {
   using variant::variant;
   Command();
   Command(const Command&);
@@ -344,7 +346,8 @@ struct Answer
                    ScanUnseenAnswer, ListDigestsAnswer, ReapAnswer, RecoverAnswer, ListPartitionsAnswer, MeasureAnswer,
                    DropPartitionAnswer, UnsyncedPut, FindExpiredAnswer, MeasureBucketsAnswer, DigestsAnswer,
                    RemoveExpiredAnswer, ReadChangesAnswer, ListHeldAnswer, FindChangedAnswer, MergeLinkedAnswer,
-                   DeleteAbsentAnswer, StripRowsAnswer, RebaseAnswer> {
+                   DeleteAbsentAnswer, StripRowsAnswer, RebaseAnswer, FindRemnantsAnswer, MarkFilesAnswer,
+                   EraseFilesAnswer> {
   using variant::variant;
   Answer();
   Answer(const Answer&);

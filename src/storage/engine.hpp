@@ -14,6 +14,7 @@
 #include "base/time.hpp"
 #include "format/key.hpp"
 #include "storage/disk_reads.hpp"
+#include "storage/erasure_commands.hpp"
 #include "storage/merkle_tree.hpp"
 #include "storage/row_summary.hpp"
 
@@ -227,6 +228,10 @@ class Engine {
   virtual Result<> maintain(Pace pace) = 0;
   /// The last maintain() has left work for the next one, since each takes a short step.
   virtual bool has_chores() const { return false; }
+  /// Returns a number above 0 that stands for the present end of the files. It may fall after a salvage.
+  virtual std::uint64_t file_position() const { return 1; }
+  /// Runs EraseFiles, without a transaction. After `disk_full` it may be called again.
+  virtual Result<EraseFilesAnswer> erase_files(const EraseFiles&) { return EraseFilesAnswer{true, file_position()}; }
   /// Returns what the engine has found of the last write before a crash.
   virtual LastWrite last_write() const { return {}; }
   /// Reads everything and looks for damage. A crash is no reason to: it takes as long as there is data.

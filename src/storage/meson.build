@@ -13,8 +13,9 @@ storage_sources = files(
   'sqlite/commit_counter.cpp', 'sqlite/hint_table.cpp', 'sqlite/log_file.cpp', 'sqlite/wal.cpp', 'sqlite/wal_frames.cpp', 'sqlite/page_cache.cpp',
   'sqlite/page_file.cpp', 'sqlite/reserve_file.cpp', 'sqlite/free_space.cpp', 'sqlite/row_table.cpp', 'sqlite/salvage_file.cpp',
   'sqlite/sqlite_engine.cpp', 'sqlite/state_table.cpp', 'unreceived_writes.cpp', 'unstripped_rows.cpp',
-  'baseline_records.cpp', 'shard_baselines.cpp', 'shard_stripping.cpp', 'unsynced_puts.cpp', 'verification.cpp')
-storage_planted = files('boot.cpp', 'log/row_contexts.cpp', 'merkle_tree.cpp', 'shard.cpp', 'shard_expiry.cpp', 'shard_links.cpp', 'shard_reaping.cpp', 'shard_writes.cpp')
+  'sqlite/zeroed_mark.cpp', 'sqlite/rewrite_file.cpp', 'baseline_records.cpp', 'shard_baselines.cpp', 'shard_stripping.cpp', 'unsynced_puts.cpp', 'verification.cpp')
+storage_planted = files('boot.cpp', 'log/row_contexts.cpp', 'merkle_tree.cpp', 'log/eraser.cpp', 'shard.cpp', 'shard_erasure.cpp',
+  'shard_expiry.cpp', 'shard_links.cpp', 'shard_reaping.cpp', 'shard_writes.cpp')
 storage_sound = static_library('storage_sound', storage_sources, build_by_default: false,
   include_directories: src_include, dependencies: [causal, ring, sqlite, fmt])
 storage_lib = static_library('storage', storage_planted, objects: storage_sound.extract_all_objects(recursive: false),

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <string>
-
 #include "causal/codec.hpp"
 #include "storage/seal.hpp"
 
@@ -11,23 +9,10 @@ namespace starling::storage {
 
 namespace {
 
-/// Bucket and key as a person would write them; what is not plain text as hex.
-std::string readable(BytesView bytes) {
-  std::string text;
-  for (const char c : bytes) {
-    if (c == '\0')
-      text += '/';
-    else if (c > ' ' && c <= '~')
-      text += c;
-    else
-      text += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-  }
-  return text;
-}
-
-Error damaged(BytesView key) {
+/// Names the token and not the key, because logs are not erased.
+Error damaged(Token token) {
   return {ErrorCode::unavailable,
-          fmt::format("the row of key {} is damaged on this replica, until it is fetched again", readable(key))};
+          fmt::format("the row with token {:016x} is damaged on this replica, until it is fetched again", token.value)};
 }
 
 }  // namespace
@@ -43,14 +28,14 @@ void encode_row_into(Bytes& row, Token token, const causal::Object& stripped) {
   seal(row, token.value);
 }
 
-Result<BytesView> open_row(Token token, BytesView key, BytesView row) {
+Result<BytesView> open_row(Token token, BytesView row) {
   if (const auto object = unseal(row, token.value)) return *object;
-  return std::unexpected(damaged(key));
+  return std::unexpected(damaged(token));
 }
 
-Result<causal::Object> decode_row(Token token, BytesView key, BytesView row, const causal::Baselines* baselines) {
+Result<causal::Object> decode_row(Token token, BytesView row, const causal::Baselines* baselines) {
   auto object = causal::decode_stored_object(unseal(row, token.value).value_or(BytesView()), baselines);
-  if (!object) object.error() = damaged(key);
+  if (!object) object.error() = damaged(token);
   return object;
 }
 

@@ -14,10 +14,10 @@ void encode_row_into(Bytes& row, Token token, const causal::Object& stripped);
 
 /// That encoding, a view into `row`. `unavailable`, naming the key, for a row that is damaged: of all rows only this
 /// one is lost.
-Result<BytesView> open_row(Token token, BytesView key, BytesView row);
+Result<BytesView> open_row(Token token, BytesView row);
 
 /// As causal::decode_stored_object() has it; `unavailable` likewise.
-Result<causal::Object> decode_row(Token token, BytesView key, BytesView row,
+Result<causal::Object> decode_row(Token token, BytesView row,
                                   const causal::Baselines* baselines = nullptr);
 
 }  // namespace starling::storage

@@ -22,9 +22,9 @@ Result<Result<ring::Key>> RowPage::read(Engine& engine, const causal::Baselines*
                                         const Visitor& visit) const {
   return read_rows(engine, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
     std::optional<Bytes> outline;
-    if (names_only && open_row(key.token, key.bytes, row)) outline = outline_of(key.token, key.bytes, row);
+    if (names_only && open_row(key.token, row)) outline = outline_of(key.token, key.bytes, row);
     if (outline) row = *outline;
-    auto object = decode_row(key.token, key.bytes, row, baselines);
+    auto object = decode_row(key.token, row, baselines);
     if (!object) return std::unexpected(std::move(object.error()));
     return visit(key, *object, row.size());
   });

@@ -91,6 +91,8 @@ std::vector<Result<Answer>> Shard::write(std::span<Command> commands, std::span<
   ensure(!is_unsynced_, "a batch is synced before the next one is written");
   std::vector<Result<Answer>> answers;
   answers.reserve(commands.size());
+  for (const Command& command : commands)
+    if (const auto* erase = std::get_if<EraseFiles>(&command)) erase_files(*erase);
   if (poison_ || std::ranges::all_of(commands, is_read)) {
     expect(commands);
     for (std::size_t i = 0; i < commands.size(); ++i)
@@ -299,13 +301,13 @@ Shard::Outcome<Shard::Stored> Shard::load(PartitionId partition, const ring::Key
   if (is_going(partition)) return Stored{};
   bool is_outline = false;
   const auto test = [&](BytesView outline) {
-    const auto object = decode_row(key.token, key.bytes, outline, &baselines_);
+    const auto object = decode_row(key.token, outline, &baselines_);
     return is_outline = object && suffices(*object);
   };
   const auto row = suffices ? engine_->view_or_outline(key, row_, std::cref(test)) : engine_->view(key, row_);
   if (!row) return std::unexpected(row.error());
   if (!*row) return Stored{};
-  auto object = decode_row(key.token, key.bytes, **row, &baselines_);
+  auto object = decode_row(key.token, **row, &baselines_);
   if (!object) {
     slot(partition).damaged = true;
     return Result<Stored>(std::unexpected(std::move(object.error())));

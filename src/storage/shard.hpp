@@ -39,6 +39,8 @@ struct ShardOptions {
   std::function<Instant()> clock = [] { return Instant{}; };
   std::size_t change_bytes = ChangeCache::default_bytes;
   std::size_t item_change_bytes = ring::remembered_change_bytes;
+  /// Completes an erasure with the files of the data directory that are not the engine's.
+  std::function<void(const EraseFiles&, EraseFilesAnswer&)> erase_old_copies{};
 };
 
 /// Executes commands on one engine, and keeps the states of its partitions in memory.
@@ -139,7 +141,8 @@ class Shard {
         changes_(options.change_bytes, options.item_change_bytes),
         replaced_(options.replaced, options.clock),
         hints_max_(options.hints_max),
-        tree_rows_(options.tree_rows) {}
+        tree_rows_(options.tree_rows),
+        erase_old_copies_(options.erase_old_copies) {}
 
   void expect_rows();
   void expect_write(const Access& write) const;
@@ -206,6 +209,12 @@ class Shard {
   Outcome<Answer> execute(const FindChanged& find);
   Outcome<Answer> execute(const MergeLinked& linked);
   Outcome<Answer> execute(const DeleteAbsent& remove);
+  Outcome<Answer> execute(const FindRemnants& find);
+  Outcome<Answer> execute(const MarkFiles& mark);
+  /// Returns what erase_files() has done.
+  Outcome<Answer> execute(const EraseFiles& erase);
+  /// Runs the command ahead of its batch, because it needs transactions of its own.
+  void erase_files(const EraseFiles& erase);
 
   /// Retires the partition's actor if another site has seen more of it than it has issued. Returns whether it did.
   bool retire_actor_behind(PartitionId partition, const causal::Seen& seen_elsewhere);
@@ -323,6 +332,8 @@ class Shard {
   bool is_on_reserve_{};
   bool has_had_readers_{};  ///< as in CheckActorsAnswer
   std::size_t tree_rows_;
+  decltype(ShardOptions::erase_old_copies) erase_old_copies_;
+  EraseFilesAnswer erased_;
   std::map<NodeId, std::uint64_t> hints_;  ///< how many for whom; those that have none are not here
   std::uint64_t hints_total_{};
   /// What payloads cover, those too that have gone since the start: a node that has forgotten that it issued these

@@ -24,7 +24,7 @@ std::uint64_t fingerprint_of(const causal::Object& stored, BytesView payload) {
 /// has it as a row, so anti-entropy delivers it instead.
 std::optional<causal::Object> Shard::decode_payload(const ring::Key& key, BytesView payload) {
   if (payload.empty()) return std::nullopt;
-  if (auto object = decode_row(key.token, key.bytes, payload, &baselines_)) return *std::move(object);
+  if (auto object = decode_row(key.token, payload, &baselines_)) return *std::move(object);
   damaged_payloads_.insert(hash64(payload) ^ key.token.value);
   return std::nullopt;
 }

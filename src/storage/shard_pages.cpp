@@ -102,7 +102,7 @@ struct ScanReader {
         packed->push_back(*item);
         return Verdict::taken;
       }
-      auto object = decode_row(key.token, key.bytes, row, baselines);
+      auto object = decode_row(key.token, row, baselines);
       if (!object) return std::unexpected(std::move(object.error()));
       return take(key, *object, row.size());
     });
@@ -250,7 +250,7 @@ Shard::Outcome<Answer> Shard::execute(const ScanUnseen& scan) {
   if (!scan.lists_held)
     page.needs = [&](Token, const RowSummary& row) { return !row.single || !theirs.contains(*row.only_dot()); };
   auto complete_to = page.read_rows(*engine_, [&](const ring::Key& key, BytesView row) -> Result<Verdict> {
-    const auto object = open_row(key.token, key.bytes, row);
+    const auto object = open_row(key.token, row);
     if (!object) return std::unexpected(object.error());
     if (scan.lists_held) {
       const auto decoded = causal::decode_stored_object(*object, &baselines_);

@@ -31,7 +31,7 @@ Result<> for_each_row(Engine& engine, const causal::Baselines& baselines, ring::
     auto done = engine.has_summaries() ? engine.scan_beginning({.needs = needs}, after, last, take)
                                        : engine.scan(after, last, take);
     for (const auto& [key, row] : page)
-      if (done) done = visit(key, decode_row(key.token, key.bytes, row, &baselines));
+      if (done) done = visit(key, decode_row(key.token, row, &baselines));
     if (!done) return done;
     if (more) after = page.back().first;
   }

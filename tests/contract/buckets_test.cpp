@@ -253,7 +253,7 @@ void check_sizes(Engine& engine, const Rows& model) {
   constexpr std::uint64_t overhead_per_key = 30;
   std::map<BytesView, BucketSize> expected;
   for (const auto& [key, row] : model) {
-    const Sibling sibling = decode_row(key.token, key.bytes, row)->siblings.front();
+    const Sibling sibling = decode_row(key.token, row)->siblings.front();
     if (sibling.tombstone) continue;
     BucketSize& size = expected[key.bucket()];
     ++size.keys;

@@ -1,5 +1,6 @@
 # The suites of faults run on each engine that has files. What a damaged file of SQLite gives up is told by one of them.
-faults = static_library('faults', 'flipped_bits_test.cpp', 'full_disk_test.cpp', 'io_error_test.cpp', 'machine.cpp', 'power_loss_test.cpp',
+faults = static_library('faults', 'erasure_test.cpp',
+  'flipped_bits_test.cpp', 'full_disk_test.cpp', 'io_error_test.cpp', 'machine.cpp', 'power_loss_test.cpp',
   'script.cpp', 'survivor.cpp', dependencies: [storage, sim_vfs, fmt, optimised_test_main])
 test('contract faults',
   executable('contract_faults', 'salvage_test.cpp', 'sqlite_under_test.cpp', 'wal_damage_test.cpp',

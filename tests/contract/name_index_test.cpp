@@ -126,7 +126,7 @@ TEST_CASE("only an intact row that shows its stored value, with the partition's 
   const Bytes row = row_with(key, {.value = "v"});
   CHECK(pack(row).value().sort_key == "k");
   CHECK(pack(row).value().value == "v");
-  CHECK(pack(row).value().digest == scan_digest(share_of(key.token, decode_row(key.token, key.bytes, row).value())));
+  CHECK(pack(row).value().digest == scan_digest(share_of(key.token, decode_row(key.token, row).value())));
   CHECK_FALSE(as_simple_item(range, {key.atomic_item().bytes, key.token}, row, up_to(2)));
   for (std::size_t at = 0; at < row.size(); ++at) {
     Bytes damaged = row;

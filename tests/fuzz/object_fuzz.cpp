@@ -12,10 +12,10 @@ using causal::Object;
 void check_row(const Object& object) {
   const Token token{0x5741'524c};
   const Bytes row = storage::encode_row(token, object);
-  auto back = storage::decode_row(token, "key", row);
+  auto back = storage::decode_row(token, row);
   ensure(back.has_value() && back->siblings == object.siblings, "a row does not come back");
   ensure(back->filled() && back->context.covers(object.context), "a row has lost some of its context");
-  ensure(!storage::decode_row({token.value + 1}, "key", row), "a row is taken for another key's");
+  ensure(!storage::decode_row({token.value + 1}, row), "a row is taken for another key's");
 }
 
 void check_alone(const Object& object, const causal::Seen& seen) {

@@ -191,7 +191,7 @@ TEST_CASE("released records are read") {
   CHECK(causal::decode_object(bytes("object")).value() == object());
   CHECK(causal::decode_seen(bytes("seen")).value() == seen());
   CHECK(ring::decode_ring(bytes("ring_with_awaited_leaver")).value().members()[1].is_awaited);
-  CHECK(storage::decode_row(token, "key", bytes("row")).value() == object());
+  CHECK(storage::decode_row(token, bytes("row")).value() == object());
   CHECK(storage::decode_kept(PartitionId{1}, bytes("partition")).value().state.counter() == 3);
   CHECK(storage::decode_kept(PartitionId{1}, bytes("partition_going")).value().going);
   CHECK(storage::decode_trees(bytes("trees")).size() == 1);

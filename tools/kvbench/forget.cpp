@@ -69,7 +69,7 @@ Result<std::vector<Write>> find_writes(storage::Engine& engine, const States& st
   if (!baselines) return std::unexpected(baselines.error());
   std::vector<Write> writes;
   auto scanned = engine.scan({}, last_token, [&](Token token, BytesView key, BytesView row) {
-    const auto object = storage::decode_row(token, key, row, &*baselines);
+    const auto object = storage::decode_row(token, row, &*baselines);
     const auto state = states.find(partition_of(token, partitions));
     if (!object || state == states.end()) return storage::Engine::Visit::go_on;
     Write write{{.bytes = Bytes(key), .token = token}, 0, {}};

@@ -111,8 +111,7 @@ Result<> FreeSpace::compact(std::uint64_t bytes) {
   log.use_reserve(true);
   // Compaction writes before it frees. Without the reserve, a full disk could never become less full.
   const auto compacted = compactor_.compact(bytes, !full_ && headroom() > 8 * segment_bytes_);
-  log.use_reserve(false);
-  if (log.reserve().held() < reserve_bytes_ && !hold(reserve_bytes_)) log.reserve().refill(reserve_bytes_);
+  refill_reserve();
   progressed_ = compacted.value_or(false);
   if (compacted) return {};
   if (compacted.error().code == ErrorCode::disk_full) {
@@ -120,6 +119,24 @@ Result<> FreeSpace::compact(std::uint64_t bytes) {
     stuck_at_ = space();
   }
   return std::unexpected(compacted.error());
+}
+
+std::uint64_t FreeSpace::left_of_oldest() const {
+  const Log& log = store_.log();
+  return std::max<std::uint64_t>(log.end_of(log.oldest()) - head_bytes - compactor_.passed(), 1);
+}
+
+Result<> FreeSpace::seal() {
+  store_.log().use_reserve(true);
+  auto sealed = store_.log().seal();
+  refill_reserve();
+  return sealed;
+}
+
+void FreeSpace::refill_reserve() {
+  Log& log = store_.log();
+  log.use_reserve(false);
+  if (log.reserve().held() < reserve_bytes_ && !hold(reserve_bytes_)) log.reserve().refill(reserve_bytes_);
 }
 
 // --- A full disk ------------------------------------------------------------------------------
@@ -164,8 +181,8 @@ Result<> FreeSpace::reclaim() {
     pass_end_ = log.newest();
   progressed_ = false;
   for (std::uint64_t left = full_step_bytes; left > 0 && is_in_pass();) {
-    const std::uint64_t bytes = std::min(left, log.end_of(log.oldest()) - head_bytes - compactor_.passed());
-    if (auto done = compact(std::max<std::uint64_t>(bytes, 1)); !done || !progressed_) return done;
+    const std::uint64_t bytes = std::min(left, left_of_oldest());
+    if (auto done = compact(bytes); !done || !progressed_) return done;
     left -= bytes;
   }
   return {};

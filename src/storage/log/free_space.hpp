@@ -32,6 +32,12 @@ class FreeSpace {
   Result<> maintain(Engine::Pace pace);
   /// Returns whether the last step made progress and another is due.
   bool is_compacting() const { return progressed_ && (full_ ? is_in_pass() : garbage() > garbage_allowed()); }
+  /// Runs a step of compaction whether or not one is due.
+  Result<> compact(std::uint64_t bytes);
+  /// Returns the bytes that compaction has to scan before it can remove a segment, at least 1.
+  std::uint64_t left_of_oldest() const;
+  /// Acts as Log::seal(), also on a full disk.
+  Result<> seal();
   /// Returns by how much the log can grow without using the reserve.
   std::uint64_t free_bytes() const;
 
@@ -57,7 +63,7 @@ class FreeSpace {
   Result<> reclaim();
   Result<> restore_reserve(std::uint64_t written);
   bool hold(std::uint64_t bytes);
-  Result<> compact(std::uint64_t bytes);
+  void refill_reserve();
 
   Store& store_;
   Compactor compactor_;

@@ -81,6 +81,24 @@ Result<> Log::prepare() {
   return create(newest() + 1);
 }
 
+Result<> Log::seal() {
+  auto done = sync();
+  if (done) done = remove_free().transform([](bool) {});
+  if (done) done = create(newest() + 1);
+  // A segment that was not filled may be in a recycled file. Only the newest one needs its nominal size.
+  for (auto& [number, segment] : segments_) {
+    if (!done || number == newest() || segment.end >= segment.head.size_min) continue;
+    const auto file = open_file(segment);
+    const auto size = file ? (*file)->size() : std::unexpected(file.error());
+    if (!size) return std::unexpected(size.error());
+    if (*size <= segment.end) continue;
+    segment.file_bytes = std::min<std::uint64_t>(segment.file_bytes, segment.end);
+    done = (*file)->truncate(segment.end);
+    if (done) done = (*file)->sync();
+  }
+  return done;
+}
+
 Result<> Log::create(std::uint32_t number) {
   // Recovery accepts a torn end only in the newest segment, and reads no further back than a hole in the numbers.
   ensure(segments_.empty() || proven_ == next().offset, "a segment is durable before the next one exists");

@@ -61,6 +61,8 @@ class Log {
 
   /// Starts a new segment if the current one is full. Call before building a frame.
   Result<> prepare();
+  /// Starts a new segment in a new file. Afterwards no file holds a frame of a segment that was removed.
+  Result<> seal();
   /// Returns the position of the next frame.
   Place next() const { return {.segment = newest(), .offset = segments_.rbegin()->second.end}; }
   /// Appends a frame: space for the header, then the entries. A failure leaves the log unchanged.

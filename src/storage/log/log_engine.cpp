@@ -5,6 +5,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/hash.hpp"
+#include "storage/log/eraser.hpp"
 #include "storage/log/free_space.hpp"
 #include "storage/log/store.hpp"
 #include "storage/records.hpp"
@@ -362,6 +363,12 @@ Result<> LogEngine::update_manifest(Pace pace) {
 }
 
 bool LogEngine::has_chores() const { return state_->space.is_compacting() || state_->store->saves_index(); }
+
+std::uint64_t LogEngine::file_position() const { return state_->store->log().newest(); }
+
+Result<EraseFilesAnswer> LogEngine::erase_files(const EraseFiles& erase) {
+  return log::erase_step(*state_->store, state_->space, erase);
+}
 
 LastWrite LogEngine::last_write() const { return state_->store->log().last_write(); }
 

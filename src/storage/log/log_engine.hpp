@@ -70,6 +70,8 @@ class LogEngine final : public Engine {
   Result<> look_for_room() override;
   Result<> maintain(Pace pace) override;
   bool has_chores() const override;
+  std::uint64_t file_position() const override;
+  Result<EraseFilesAnswer> erase_files(const EraseFiles& erase) override;
   LastWrite last_write() const override;
   Result<> check() override;
   Result<> check_files() override;

@@ -9,7 +9,7 @@ namespace starling::storage::log {
 
 Bytes RowContexts::fill(const Entry& entry, Position horizon) const {
   const Token token = entry.id.token;
-  auto object = decode_row(token, entry.key, entry.row, &baselines_);
+  auto object = decode_row(token, entry.row, &baselines_);
   if (!object) return Bytes(entry.row);
   if (planted(Bug::uncovered_row_current)) horizon.segment = ~std::uint32_t{0};
   const PartitionId partition{static_cast<std::uint16_t>(static_cast<__uint128_t>(token.value) * partitions_ >> 64)};

@@ -205,6 +205,13 @@ class IndexReader {
     return std::nullopt;
   }
 
+  /// Returns the segment in which replay begins, or 0.
+  std::uint32_t start_segment() {
+    LogStart start;
+    const auto frame = next();
+    return frame && read_start(frame->entries, start) ? start.segment : 0;
+  }
+
  private:
   std::optional<Frame> next() {
     bytes_.resize(frame_header_bytes);
@@ -310,6 +317,19 @@ Result<SavedIndex> load_index(Files& files, std::uint32_t oldest) {
     if (saved->start->segment >= oldest && has_reached(files, *saved->start)) return *std::move(saved);
   }
   return SavedIndex{.proven = proven};
+}
+
+Result<bool> remove_indexes_before(Files& files, std::uint32_t oldest) {
+  const auto numbers = saved_numbers(files);
+  if (!numbers) return std::unexpected(numbers.error());
+  bool removed = false;
+  for (const std::uint32_t number : *numbers) {
+    const std::string name = name_of(index_prefix, number);
+    if (const auto file = files.open(name); file && IndexReader(**file).start_segment() >= oldest) continue;
+    if (auto gone = files.remove(name); !gone) return std::unexpected(std::move(gone.error()));
+    removed = true;
+  }
+  return removed;
 }
 
 }  // namespace starling::storage::log

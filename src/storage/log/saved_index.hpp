@@ -69,5 +69,7 @@ struct SavedIndex {
 
 /// Returns the newest intact index that matches the log and starts in segment `oldest` or later.
 Result<SavedIndex> load_index(Files& files, std::uint32_t oldest = 0);
+/// Removes the index files that start before segment `oldest`, which no start can use. Returns whether there were any.
+Result<bool> remove_indexes_before(Files& files, std::uint32_t oldest);
 
 }  // namespace starling::storage::log

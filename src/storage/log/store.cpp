@@ -153,6 +153,15 @@ Result<> Store::remove_stale_index() {
   return remove_files(*files_, {index_prefix});
 }
 
+Result<> Store::remove_outdated_indexes() {
+  const bool was_saving = saves_index();
+  if (auto stopped = give_up_saving(); !stopped) return stopped;
+  const auto removed = remove_indexes_before(*files_, log_->oldest());
+  if (!removed) return std::unexpected(removed.error());
+  if (was_saving || *removed) saved_ = 0;
+  return {};
+}
+
 Result<> Store::save_manifest(std::vector<Engine::Record> records) {
   ensure(!in_transaction_, "a manifest holds only committed records");
   // A start refuses a log that ends before the manifest says, so the manifest must never be ahead of the disk.

@@ -65,6 +65,8 @@ class Store {
   Result<> give_up_saving();
   /// Deletes the saved index once all of the log has been rewritten, after which no start can use it.
   Result<> remove_stale_index();
+  /// Deletes every saved index that may name a key of a segment that was removed.
+  Result<> remove_outdated_indexes();
   /// Returns whether a save is in progress.
   bool saves_index() const { return index_writer_.has_value(); }
   /// Returns the progress of that save.
@@ -82,6 +84,7 @@ class Store {
   std::uint64_t extra_memory_bytes() const { return labels_.memory_bytes() + names_.memory_bytes(); }
   std::uint64_t count_slots() const;
   Log& log() { return *log_; }
+  Files& files() { return *files_; }
   /// Returns the total size of the entries in the indexes.
   std::uint64_t live_bytes() const { return live_bytes_; }
 

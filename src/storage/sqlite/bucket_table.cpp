@@ -125,6 +125,11 @@ Result<> BucketTable::save(bool may_grow) {
   return bytes_ == 0 || record.empty() ? Result<>{} : append(record);
 }
 
+Result<> BucketTable::drop_history() {
+  commits_to_next_snapshot_ = 0;
+  return clear();
+}
+
 void BucketTable::on_commit() {
   for (const auto& [id, change] : changes_) apply(id, change);
   for (const auto& [prefix, change] : std::exchange(collection_changes_, {}))

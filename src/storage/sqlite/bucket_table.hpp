@@ -27,6 +27,8 @@ class BucketTable {
   void change(Token token, BytesView key, const RowTotals& before, const RowTotals& after);
   /// Writes the noted changes before a commit. Empties the table instead if it must not grow.
   Result<> save(bool may_grow);
+  /// Drops the names of empty key spaces from the table, in the open transaction.
+  Result<> drop_history();
   void on_commit();
   void on_rollback();
 

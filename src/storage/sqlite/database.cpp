@@ -99,7 +99,7 @@ Result<> Database::claim(const SqliteOptions& options) {
 Result<> Database::configure(const SqliteOptions& options) {
   Result<> done = execute(pragma("cache_size", -static_cast<std::int64_t>(options.cache_bytes / 1024)));
   if (done) done = execute(pragma("temp_store", "MEMORY"));
-  if (done) done = execute(pragma("secure_delete", "OFF"));  // Debian's build zeroes what is overwritten.
+  if (done) done = execute(pragma("secure_delete", "ON"));
   if (!done) return done;
 
   auto mode = text(pragma("journal_mode", "WAL"));
@@ -212,6 +212,13 @@ Result<> Database::sync_file() {
     failed = sync_file_range(synced_, at, sync_bytes, flags);
   if (failed == 0) failed = fdatasync(synced_);
   return failed == 0 ? Result<>{} : std::unexpected(error(SQLITE_IOERR_FSYNC));
+}
+
+Result<> Database::sync_wal() {
+  sqlite3_file* wal = nullptr;
+  int code = sqlite3_file_control(handle(), "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&wal));
+  if (code == SQLITE_OK) code = wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL);
+  return code == SQLITE_OK ? Result<>{} : std::unexpected(error(code));
 }
 
 Result<> Database::check_linked() {

@@ -49,6 +49,8 @@ class Database {
   /// What a checkpoint has moved is made durable, which SQLite itself does only when nothing is left in the log. Bit by
   /// bit, so that the syncs of commits find their way between. Of a connection that open_beside() made.
   Result<> sync_file();
+  /// Makes the WAL's size durable, which a checkpoint does not.
+  Result<> sync_wal();
   /// Fails if another process has deleted, moved or replaced the database or its write-ahead log.
   Result<> check_linked();
 

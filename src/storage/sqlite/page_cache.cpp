@@ -76,6 +76,11 @@ void PageCache::truncate(unsigned limit) {
   next_max_ = std::min(next_max_, max_);
 }
 
+void PageCache::shrink() {
+  for (Page& page : pages_)
+    if (page.key != 0 && !page.pinned) discard(&page);
+}
+
 void PageCache::raise_max(unsigned key) {
   if (key > max_)
     next_max_ = std::exchange(max_, key);
@@ -207,7 +212,7 @@ const sqlite3_pcache_methods2 methods = {
                  unsigned key) { cache_of(cache)->rekey(page_of(page), key); },
     .xTruncate = [](sqlite3_pcache* cache, unsigned limit) { cache_of(cache)->truncate(limit); },
     .xDestroy = [](sqlite3_pcache* cache) { delete cache_of(cache); },
-    .xShrink = [](sqlite3_pcache*) {},
+    .xShrink = [](sqlite3_pcache* cache) { cache_of(cache)->shrink(); },
 };
 
 }  // namespace

@@ -42,6 +42,8 @@ class PageCache {
   void rekey(Page* page, unsigned key);
   /// Discards every page with this key or a higher one, pinned or not.
   void truncate(unsigned limit);
+  /// Discards every page that is not pinned.
+  void shrink();
 
  private:
   struct Free {

@@ -14,6 +14,9 @@ inline constexpr std::uint64_t page_bytes = 2048;
 inline constexpr std::uint32_t application_id = 0x53'74'61'72;
 /// SQLite leaves so many alone at the end of each page.
 inline constexpr int page_seal_bytes = 4;
+/// In a smaller file, PageFile zeroes the unused middle of each page, where `secure_delete` leaves copies of rows. From
+/// 64 GiB on, an overflow page can begin with the same byte as a B-tree page. The rest is left for the WAL.
+inline constexpr std::uint64_t zeroed_file_bytes_max = std::uint64_t{56} << 30;
 
 /// The main file. Each page is sealed when it is written to it, with its number, and looked at when it
 /// is read: a bit that turned is SQLITE_CORRUPT. Rows have seals of their own, but those cannot tell
@@ -28,6 +31,7 @@ struct PageFile : WrappedFile<PageFile> {
   int write(const void* data, int size, sqlite3_int64 at);
 
   int read_page(void* data, sqlite3_int64 at);
+  bool has_distinct_page_types(sqlite3_int64 at);
   /// SQLite also reads parts of pages, past its cache: those that hold the end of a large value.
   int read_part(char* data, int size, sqlite3_int64 at);
 

@@ -7,6 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "base/ensure.hpp"
+#include "storage/identity.hpp"
 #include "storage/records.hpp"
 #include "storage/sqlite/bucket_table.hpp"
 #include "storage/sqlite/commit_counter.hpp"
@@ -17,6 +19,7 @@
 #include "storage/sqlite/row_table.hpp"
 #include "storage/sqlite/state_table.hpp"
 #include "storage/sqlite/wal.hpp"
+#include "storage/sqlite/zeroed_mark.hpp"
 #include "storage/transient_records.hpp"
 
 namespace starling::storage {
@@ -30,6 +33,7 @@ struct SqliteEngine::State {
   ItemTable items;
   Statement begin, commit, load_records, load_records_backwards, save_record, erase_record;
   std::uint64_t commits{};
+  bool is_zeroed{};  ///< see zeroed_mark.hpp
   std::optional<Wal> log;
   std::optional<FreeSpace> space;
   std::optional<BucketTable> buckets;
@@ -90,6 +94,7 @@ Result<std::unique_ptr<SqliteEngine>> SqliteEngine::open(const SqliteOptions& op
   };
   if (auto prepared = state->database.prepare_all(statements); !prepared)
     return std::unexpected(std::move(prepared.error()));
+  state->is_zeroed = has_zeroed_mark(state->database);
   state->buckets.emplace(state->database, state->rows);
   state->space.emplace(state->database, *state->log, options);
   return std::unique_ptr<SqliteEngine>(new SqliteEngine(std::move(state)));
@@ -269,7 +274,8 @@ Result<> SqliteEngine::save_record(const std::string& name, BytesView bytes) {
   Statement& statement = bytes.empty() ? state_->erase_record : state_->save_record;
   statement.bind(1, name);
   if (!bytes.empty()) statement.bind(2, bytes);
-  return statement.run(state_->database);
+  auto saved = statement.run(state_->database);
+  return saved && state_->is_zeroed && name == identity_record ? set_zeroed_mark(state_->database) : saved;
 }
 
 // --- Housekeeping -----------------------------------------------------------------------------
@@ -277,6 +283,42 @@ Result<> SqliteEngine::save_record(const std::string& name, BytesView bytes) {
 Result<> SqliteEngine::look_for_room() { return state_->space->check(); }
 
 Result<> SqliteEngine::maintain(Pace pace) { return state_->space->maintain(pace); }
+
+/// Deleted rows are zeroed at once. They remain in the WAL, in the bucket table, and in the unused part of cached
+/// pages, from where they would return to the WAL.
+Result<EraseFilesAnswer> SqliteEngine::erase_files(const EraseFiles&) {
+  auto done = begin();
+  if (!done && done.error().code == ErrorCode::disk_full) done = begin_on_reserve();
+  if (done) done = state_->buckets->drop_history();
+  if (done) done = commit();
+  if (!done) rollback();
+  if (done) done = maintain(Pace::idle);
+  if (done) done = state_->database.sync_wal();
+  if (!done) return std::unexpected(std::move(done.error()));
+  ensure(state_->log->bytes() == 0, "an idle engine empties its WAL");
+  sqlite3_db_release_memory(state_->database.handle());
+
+  EraseFilesAnswer answer{.done = true};
+  if (stats().file_bytes >= zeroed_file_bytes_max)
+    answer.obstacle = "has an SQLite file too large to erase; stop it, and run 'kvnode --convert-storage log'";
+  else if (!state_->is_zeroed)
+    answer.obstacle = "has the SQLite file of an older release; restart it with free space for a copy of that file";
+  else
+    answer.erased_through = file_position();
+  return answer;
+}
+
+bool SqliteEngine::needs_rewrite() const { return !state_->is_zeroed && stats().file_bytes < zeroed_file_bytes_max; }
+
+Result<> SqliteEngine::copy_to(const SqliteOptions& copy) {
+  auto vacuum = state_->database.prepare("VACUUM INTO CAST(?1 AS TEXT)");
+  if (!vacuum) return std::unexpected(std::move(vacuum.error()));
+  const std::string path = copy.directory / copy.file;
+  vacuum->bind(1, std::string_view(path));
+  if (auto copied = vacuum->run(state_->database); !copied) return copied;
+  const auto opened = open(copy);
+  return opened ? set_zeroed_mark((*opened)->state_->database) : std::unexpected(opened.error());
+}
 
 Result<> SqliteEngine::check() {
   auto verdict = state_->database.text("PRAGMA quick_check(1)");

@@ -64,6 +64,11 @@ class SqliteEngine final : public Engine {
 
   Result<> look_for_room() override;
   Result<> maintain(Pace pace) override;
+  Result<EraseFilesAnswer> erase_files(const EraseFiles& erase) override;
+  /// Returns whether the file may hold deleted data that erase_files() does not reach, and a copy would not.
+  bool needs_rewrite() const;
+  /// Writes such a copy into a new file, and does not sync it.
+  Result<> copy_to(const SqliteOptions& copy);
   Result<> check() override;
   Result<> check_files() override;
   EngineStats stats() const override;

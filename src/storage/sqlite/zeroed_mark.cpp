@@ -1,0 +1,24 @@
+#include "storage/sqlite/zeroed_mark.hpp"
+
+#include <fmt/format.h>
+
+#include "storage/identity.hpp"
+
+namespace starling::storage {
+namespace {
+
+std::string select_identity() { return fmt::format("SELECT bytes FROM records WHERE name = '{}'", identity_record); }
+
+}  // namespace
+
+bool has_zeroed_mark(Database& database) {
+  return database.integer(fmt::format("SELECT NOT EXISTS ({})", select_identity())) == 1 ||
+         database.integer(fmt::format("SELECT identity = ({}) FROM zeroed", select_identity())) == 1;
+}
+
+Result<> set_zeroed_mark(Database& database) {
+  return database.execute("CREATE TABLE IF NOT EXISTS zeroed (identity BLOB); DELETE FROM zeroed; INSERT INTO zeroed " +
+                          select_identity());
+}
+
+}  // namespace starling::storage
