@@ -67,6 +67,7 @@ protocols = declare_dependency(link_with: protocols_lib, dependencies: [port, re
 
 subdir('expiry')
 subdir('health')
+subdir('erasure')
 subdir('admin')
 subdir('feed')
 subdir('sites')

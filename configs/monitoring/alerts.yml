@@ -163,6 +163,14 @@ groups:
           description: "Schedule 'kvcli backup', or remove this rule for a cache or a standby cluster."
           runbook: "docs/operate/monitoring.md#starlingnobackup"
 
+      - alert: StarlingErasureLate
+        expr: starling_erasure_overdue_seconds > 0
+        for: 10m
+        annotations:
+          summary: "Deleted data is not erased in time, according to {{ $labels.instance }}"
+          description: "'kvcli status' names the node and the reason."
+          runbook: "docs/operate/monitoring.md#starlingerasurelate"
+
       - alert: StarlingFewDescriptors
         expr: process_open_fds{job="starling"} > 0.8 * process_max_fds{job="starling"}
         for: 5m

@@ -232,6 +232,10 @@ class Client {
   /// Deletes replaced large values, even if they are being read, and returns their number. The nodes then reclaim other
   /// garbage, without waiting for members that are down; status() shows what is left.
   Result<std::uint64_t> reclaim(std::chrono::milliseconds timeout = {});
+  /// Has the nodes reclaim all garbage, and erase it from their files. That is complete when Erasure::erased_ms has
+  /// reached the result.
+  Result<std::uint64_t> erase();
+  Result<Erasure> erasure();
   Result<RepairStatus> repair_status();
   /// Has the asked node compare all of its partitions with their other replicas now, or only one of
   /// them. Returns at once with their number; repair_status() tells how far it has come.

@@ -99,6 +99,22 @@ struct Garbage {
   using Bindings = BoundMembers<&Garbage::kind, &Garbage::amount, &Garbage::waits_for, &Garbage::text>;
 };
 
+/// How far deleted data has left the members' files. Times are milliseconds since 1970.
+struct Erasure {
+  /// A member that is at work, or holds the others back.
+  struct Delay {
+    std::string node{};       ///< its id
+    std::string waits_for{};  ///< one word
+    std::string text{};       ///< the same as a sentence
+  };
+  std::optional<std::uint64_t> erased_ms{};   ///< no member's files hold data that was deleted before this
+  std::chrono::milliseconds within{};         ///< the setting `erasure.within`
+  std::chrono::milliseconds overdue{};        ///< by how much the cluster misses that bound
+  std::optional<std::uint64_t> ordered_ms{};  ///< the last result of Client::erase()
+  bool in_progress{};                         ///< a member has not yet done all that it can for that order
+  std::vector<Delay> delays{};
+};
+
 struct UploadListOptions {
   bool recent{};                        ///< only uploads of the last two days, which is faster
   std::chrono::milliseconds timeout{};  ///< zero: the client's default

@@ -370,7 +370,9 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& conte
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
   date_receipts(state.receipts, view.time, context.set_back_ms);
   // After a jump of the clock, a receipt's date does not prove that its window has ended.
-  if (!state.retiring) trim_receipts(state.receipts, is_steady ? now_ms : 0);
+  const bool erases = std::ranges::contains(batch, Purpose::erasure, &Job::purpose);
+  if (!state.retiring) trim_receipts(state.receipts, is_steady ? now_ms : 0, erases ? 0 : receipts_kept);
+  if (erases) drop_expired_waiters(state, view.time);
   // The row of an absent key outlasts the retry window of its last write, as absent_register() assumes.
   if (!state.value) state.expires = std::min(state.receipts.last_write_ms(), now_ms) + retry_window_ms;
 }
@@ -384,6 +386,17 @@ Result<wire::AtomicResult> read_one(Register& state, Job& job, BatchContext& con
   ensure(!is_write(job.operation), "a write needs the receipts of a majority");
   update(state, state.ballot, context);
   return run_job(state, job, context);
+}
+
+bool holds_data(BytesView reply) {
+  constexpr std::size_t status_bytes_max = 5;  // "+OK\r\n", a null, or a count below 100
+  if (!reply.starts_with(whole_mark)) return !reply.empty() && !reply.starts_with(hash_mark);
+  ByteReader in(reply.substr(1));
+  while (!in.finished() && !in.failed()) {
+    const BytesView one = in.sized_bytes();
+    in.require(one.size() <= status_bytes_max && one.ends_with("\r\n"));
+  }
+  return in.failed();
 }
 
 bool may_be_swept(const Register& state, const ClusterTime& time) {

@@ -21,6 +21,7 @@ enum class Purpose : std::uint8_t {
   peek,     ///< a client's read that takes no ballot, because another replica is the key's usual proposer
   expiry,   ///< a get that nobody waits for, which writes down that the value has expired
   rewrite,  ///< a get that always takes a full round
+  erasure,  ///< a rewrite that nobody waits for, which drops all receipts and waiters whose time has passed
   sweep,    ///< a rewrite on all replicas, after which the row of an absent key is deleted
 };
 
@@ -82,6 +83,9 @@ void run_batch(Register& state, Ballot ballot, Batch& batch, BatchContext& conte
 bool read_batch(Register state, Batch& batch, BatchContext& context);
 /// Returns the result of a get or query on a chosen state that is not outdated.
 Result<wire::AtomicResult> read_one(Register& state, Job& job, BatchContext& context);
+
+/// Returns whether a receipt's reply may show a value, as that of LPOP or of an add does.
+bool holds_data(BytesView reply);
 
 /// Returns whether the key is absent, and no retry needs its receipts.
 bool may_be_swept(const Register& state, const ClusterTime& time);

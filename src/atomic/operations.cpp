@@ -76,10 +76,6 @@ bool withdraws(const Register& state, const Operation& operation) {
          std::ranges::count(state.queue, operation.value, &Waiter::value) > 0;
 }
 
-void drop_expired_waiters(Register& state, const ClusterTime& time) {
-  std::erase_if(state.queue, [&](const Waiter& waiter) { return time.has_passed(waiter.expires); });
-}
-
 /// Adds the value to the queue, or renews its place.
 void enqueue(Register& state, const Operation& operation, const ClusterTime& time) {
   ensure(time.latest.has_value(), "a place in the queue needs the cluster's time");
@@ -143,6 +139,10 @@ bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min)
   if (!state.value || !time.has_passed(state.expires)) return false;
   remove_value(state, time, version_min);
   return true;
+}
+
+void drop_expired_waiters(Register& state, const ClusterTime& time) {
+  std::erase_if(state.queue, [&](const Waiter& waiter) { return time.has_passed(waiter.expires); });
 }
 
 bool has_version(const Register& state, const Operation& operation) {

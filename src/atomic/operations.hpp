@@ -29,6 +29,7 @@ std::uint64_t initial_version(std::uint64_t round, const ClusterTime& time);
 /// Removes the value if its deadline has passed. Returns whether it did. Here and in change(), a new value gets at
 /// least `version_min`.
 bool expire(Register& state, const ClusterTime& time, std::uint64_t version_min);
+void drop_expired_waiters(Register& state, const ClusterTime& time);
 
 /// Returns whether the key has the version that the operation demands, if any.
 bool has_version(const Register& state, const Operation& operation);

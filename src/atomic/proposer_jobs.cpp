@@ -19,7 +19,9 @@ constexpr std::size_t hot_queue_min = 256;
 /// The time that a congested replica gets after its backlog was last seen.
 constexpr Duration backlog_timeout = 300ms;
 
-bool is_of_sweep(Purpose purpose) { return purpose == Purpose::sweep || purpose == Purpose::expiry; }
+bool is_of_sweep(Purpose purpose) {
+  return purpose == Purpose::sweep || purpose == Purpose::expiry || purpose == Purpose::erasure;
+}
 
 std::array<std::uint64_t, 2> adjacent_fingerprints(Operation operation, Token key) {
   --operation.request_id;
@@ -44,7 +46,7 @@ void send_result(const Job& job, wire::AtomicResult&& result, Step& step) {
 
 void Proposer::submit(const ring::Key& key, Job&& job, Step& step) {
   Instance* running = find(key);
-  if (running != nullptr && is_of_sweep(job.purpose)) return;
+  if (running != nullptr && is_of_sweep(job.purpose) && job.purpose != Purpose::erasure) return;
   if (!home_allows(key, job.operation, step.view.ring))  // saves a round; run_batch() checks again
     return step.reply(job.from, wire::AtomicOutcome{job.request, not_home(key, step.view.ring)});
   job.bytes = bytes_of(key, job.operation);

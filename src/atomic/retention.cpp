@@ -10,11 +10,12 @@ namespace {
 
 constexpr std::size_t other_ids_max = 1024;
 
-void trim_list(Receipts::List& list, std::size_t size_max, std::uint64_t window_ms, std::uint64_t now_ms) {
+void trim_list(Receipts::List& list, std::size_t size_min, std::size_t size_max, std::uint64_t window_ms,
+               std::uint64_t now_ms) {
   auto& entries = list.entries;
   const auto is_old = [&](const Receipt& receipt) { return receipt.applied_ms + window_ms < now_ms; };
   const auto old = static_cast<std::size_t>(std::ranges::count_if(entries, is_old));
-  const std::size_t kept = std::clamp(entries.size() - old, receipts_kept, size_max);
+  const std::size_t kept = std::clamp(entries.size() - old, size_min, size_max);
   if (entries.size() <= kept) return;
   if (!std::ranges::is_sorted(entries, {}, &Receipt::applied_ms))
     std::ranges::stable_sort(entries, {}, &Receipt::applied_ms);
@@ -45,9 +46,9 @@ void date_receipts(Receipts& receipts, const ClusterTime& time, std::uint64_t se
   }
 }
 
-void trim_receipts(Receipts& receipts, std::uint64_t now_ms) {
-  trim_list(receipts.sessions, format::receipt_sessions_max, retry_window_ms, now_ms);
-  trim_list(receipts.others, other_ids_max, request_id_window_ms, now_ms);
+void trim_receipts(Receipts& receipts, std::uint64_t now_ms, std::size_t kept_min) {
+  trim_list(receipts.sessions, kept_min, format::receipt_sessions_max, retry_window_ms, now_ms);
+  trim_list(receipts.others, kept_min, other_ids_max, request_id_window_ms, now_ms);
 }
 
 }  // namespace starling::atomic

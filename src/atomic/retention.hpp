@@ -17,7 +17,7 @@ using format::undated;
 inline constexpr std::uint64_t retry_window_ms = 60'000;
 /// The same for a write without a session, while its key exists.
 inline constexpr std::uint64_t request_id_window_ms = 600'000;
-/// So many receipts of each list are kept at any age.
+/// So many receipts of each list are kept at any age, unless an erasure needs to drop one of them.
 inline constexpr std::size_t receipts_kept = 16;
 
 /// Returns a date of the past unchanged. Moves one in the future back by `set_back_ms`, and at least to the present.
@@ -26,7 +26,8 @@ std::uint64_t corrected(std::uint64_t date_ms, const ClusterTime& time, std::uin
 
 /// Lowers all times to the present, if that is known.
 void date_receipts(Receipts& receipts, const ClusterTime& time, std::uint64_t set_back_ms);
-/// Forgets the oldest receipts of a list that is too long, and those whose window has ended by `now_ms`.
-void trim_receipts(Receipts& receipts, std::uint64_t now_ms);
+/// Forgets the oldest receipts of a list that is too long, and those whose window has ended by `now_ms` but for
+/// the last `kept_min`.
+void trim_receipts(Receipts& receipts, std::uint64_t now_ms, std::size_t kept_min = receipts_kept);
 
 }  // namespace starling::atomic

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "atomic/batch.hpp"
 #include "base/ensure.hpp"
 #include "storage/transient_records.hpp"
 
@@ -21,6 +22,10 @@ wire::AtomicReceipt to_wire(const Receipt& receipt) {
   wire::AtomicReceipt retired{receipt.fingerprint, receipt.version};
   std::from_chars(receipt.reply.data(), receipt.reply.data() + receipt.reply.size(), retired.counter);
   return retired;
+}
+
+bool any_holds_data(std::span<const wire::AtomicReceipt> receipts) {
+  return std::ranges::any_of(receipts, [](const auto& receipt) { return receipt.reply && holds_data(*receipt.reply); });
 }
 
 std::string offloaded_name(std::uint64_t page) {
@@ -82,9 +87,11 @@ RetiredReceipts::RetiredReceipts(const std::map<std::string, Bytes>& records, In
 void RetiredReceipts::load_offloaded(const std::string& name, BytesView page, Instant now) {
   std::uint64_t number = 0;
   std::from_chars(name.data() + storage::offloaded_receipts_prefix.size(), name.data() + name.size(), number);
-  offloaded_[number] = now;
+  std::vector<wire::AtomicReceipt> receipts;
   for (ByteReader in(page); !in.finished() && !in.failed();)
-    add(std::array{wire::AtomicReceipt{in.fixed64(), in.varint(), 0, Bytes(in.sized_bytes())}}, now);
+    receipts.push_back({in.fixed64(), in.varint(), 0, Bytes(in.sized_bytes())});
+  offloaded_[number] = {now, any_holds_data(receipts)};
+  add(receipts, now);
 }
 
 void RetiredReceipts::accept(std::span<const wire::AtomicReceipt> receipts, Step& step) {
@@ -98,7 +105,7 @@ void RetiredReceipts::accept(std::span<const wire::AtomicReceipt> receipts, Step
     page.sized_bytes(receipt.reply.value_or(Bytes()));
   }
   const std::uint64_t number = offloaded_.empty() ? 0 : offloaded_.rbegin()->first + 1;
-  offloaded_[number] = step.view.now;
+  offloaded_[number] = {step.view.now, any_holds_data(receipts)};
   step.store(step.next_request(), storage::SaveRecord{offloaded_name(number), std::move(page).take()});
 }
 
@@ -120,7 +127,7 @@ void RetiredReceipts::poll(Step& step) {
     if (!std::exchange(marked_, true)) mark_incomplete(step);
   }
   while (!arrivals_.empty() && arrivals_.front().first + retired_lifetime < now) evict_oldest();
-  while (!offloaded_.empty() && (arrivals_.empty() || offloaded_.begin()->second < arrivals_.front().first))
+  while (!offloaded_.empty() && (arrivals_.empty() || offloaded_.begin()->second.arrived < arrivals_.front().first))
     step.store(step.next_request(),
                storage::SaveRecord{offloaded_name(offloaded_.extract(offloaded_.begin()).key()), {}});
   if (last_unfinished_ + retired_lifetime < now)
@@ -174,6 +181,12 @@ void RetiredReceipts::evict_oldest() {
   if (const auto found = receipts_.find(fingerprint); found != receipts_.end() && found->second.arrived == arrived)
     receipts_.erase(found);
   arrivals_.pop_front();
+}
+
+std::optional<Instant> RetiredReceipts::oldest_data() const {
+  for (const auto& [number, page] : offloaded_)
+    if (page.holds_data) return page.arrived;
+  return std::nullopt;
 }
 
 const wire::AtomicReceipt* RetiredReceipts::find(std::uint64_t fingerprint) const {

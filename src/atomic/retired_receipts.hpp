@@ -39,6 +39,8 @@ class RetiredReceipts {
 
   /// Returns false once no retry can need a receipt that has retired from a register of 0.4.0.
   bool in_use() const { return !records_.empty(); }
+  /// Returns the arrival of the oldest stored receipt whose reply holds data.
+  std::optional<Instant> oldest_data() const;
   /// Returns null if the receipt is unknown.
   const wire::AtomicReceipt* find(std::uint64_t fingerprint) const;
   /// Returns the age below which this node has every receipt that it, or a replica that it replaced, was handed.
@@ -57,11 +59,15 @@ class RetiredReceipts {
     wire::AtomicReceipt receipt;
     Instant arrived;
   };
+  struct Page {
+    Instant arrived;
+    bool holds_data{};
+  };
 
   std::map<std::uint64_t, Cached> receipts_;
   std::deque<std::pair<Instant, std::uint64_t>> arrivals_;
   std::set<std::string> records_;
-  std::map<std::uint64_t, Instant> offloaded_;  ///< the stored pages by number, with their arrival
+  std::map<std::uint64_t, Page> offloaded_;  ///< the stored ones, by number
   std::map<NodeId, Epoch> handed_to_;
   std::uint64_t last_page_{};
   std::uint64_t stored_since_ms_{};  ///< the records were complete from then until the start

@@ -217,6 +217,14 @@ void Service::sweep(const ring::Key& key, const port::View& view, port::Outbox& 
   });
 }
 
+void Service::erase_remnants(const ring::Key& key, const port::View& view, port::Outbox& out) {
+  roles_->run(view, out, [&](Step& step) {
+    roles_->proposer.submit(key, {step.self, {}, {}, Purpose::erasure, view.now, view.now + sweep_timeout}, step);
+  });
+}
+
+std::optional<Instant> Service::oldest_offloaded_data() const { return roles_->retired.oldest_data(); }
+
 void Service::with_sweeper(const port::View& view, port::Outbox& out, const std::function<void(Sweeper&)>& reaction) {
   roles_->run(view, out, [&](Step& step) {
     Sweeper sweeper(roles_->ceiling, roles_->acceptor, roles_->sync, roles_->clock, step);

@@ -52,6 +52,10 @@ class Service {
   /// Deletes the key's row if the key is deleted or expired, and its retry window has ended. Does nothing unless every
   /// replica can take part or is excluded.
   void sweep(const ring::Key& key, const port::View& view, port::Outbox& out);
+  /// Rewrites the key without its failed proposals, old receipts and expired waiters. It counts as a sweep.
+  void erase_remnants(const ring::Key& key, const port::View& view, port::Outbox& out);
+  /// See RetiredReceipts::oldest_data().
+  std::optional<Instant> oldest_offloaded_data() const;
   /// Runs one step of a sweep of many keys.
   void with_sweeper(const port::View& view, port::Outbox& out, const std::function<void(Sweeper&)>& reaction);
   /// Return the number of sweeps in flight, and of rows deleted so far.

@@ -172,6 +172,22 @@ bool remove_expired(Object& filled, const std::function<std::uint64_t(const Sibl
   return filled.siblings.size() != before;
 }
 
+bool is_overwritten(const Object& object, const Sibling& value) {
+  const Contest contest(object, false);
+  const Sibling* winner = contest.winner();
+  // A replica that sees one attempt go takes the whole write for replaced.
+  const bool is_attempt_of_winner = winner != nullptr && names_single_write(value.request) && value.request == winner->request;
+  return is_value(value) && contest.has_lost(value) && !is_attempt_of_winner;
+}
+
+bool remove_overwritten(Object& filled) {
+  const std::size_t before = filled.siblings.size();
+  remove_siblings(filled, [&](const Sibling& sibling) { return is_overwritten(filled, sibling); });
+  if (filled.siblings.size() == before) return false;
+  remove_obsolete_touches(filled);
+  return true;
+}
+
 Bytes touch_targets(const Object& object, std::uint64_t now) {
   // A touch must not revive a value that has expired and only awaits its removal.
   ByteWriter out(object.siblings.size() * target_bytes);

@@ -54,6 +54,11 @@ bool remove_expired(Object& filled, std::uint64_t now, bool latest_bucket);
 /// attempts of one write, and a winner with its losers.
 bool remove_expired(Object& filled, const std::function<std::uint64_t(const Sibling&)>& now, bool latest_bucket);
 
+/// Returns whether the value has lost whatever the bucket's settings are, and is no copy of the winner.
+bool is_overwritten(const Object& object, const Sibling& value);
+/// Removes such values as remove_expired() removes others.
+bool remove_overwritten(Object& filled);
+
 /// Returns the content of a touch record for all values that have not expired.
 Bytes touch_targets(const Object& object, std::uint64_t now);
 /// Returns the content of a touch record with each dot replaced by its entry in `dots`. Other dots are left out.

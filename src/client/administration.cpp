@@ -33,6 +33,12 @@ Result<std::uint64_t> Client::reclaim(milliseconds timeout) {
                                    results::Reclaimed());
 }
 
+Result<std::uint64_t> Client::erase() {
+  return impl_->run<std::uint64_t>(impl_->new_call(protocol::method("cluster.erase")), results::ErasureOrdered());
+}
+
+Result<Erasure> Client::erasure() { return impl_->run<Erasure>(impl_->new_call(protocol::method("cluster.erasure"))); }
+
 Result<Founded> Client::init(std::span<const std::string> peer_addresses, std::optional<std::uint32_t> expected_nodes) {
   auto call = impl_->new_call(protocol::method("cluster.init"), {peer_addresses});
   call->request.add(protocol::expected_nodes, expected_nodes);

@@ -71,6 +71,7 @@ auto result_type(api::Member&) -> results::Member;
 auto result_type(api::RingInfo&) -> results::Ring;
 auto result_type(api::Status&) -> results::Status;
 auto result_type(api::Garbage&) -> results::Garbage;
+auto result_type(api::Erasure&) -> results::Erasure;
 auto result_type(api::NodeInfo&) -> results::NodeInfo;
 auto result_type(api::NodeStats&) -> results::Counters;
 auto result_type(api::RepairStatus&) -> results::RepairStatus;

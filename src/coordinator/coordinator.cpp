@@ -155,18 +155,30 @@ void Coordinator::on_client(port::ClientToken client, port::TouchRequest request
   state_->requests.start(std::move(touch), bytes, *deadline, view, out);
 }
 
-void Coordinator::remove_expired(ring::Key key, ExpiryBound bound, const View& view, port::Outbox& out) {
+namespace {
+
+void begin_removal(auto& state, ring::Key key, Intent intent, const View& view, port::Outbox& out) {
   const auto partition = view.ring.partition_of(key.token);
   Write write{.key = std::move(key),
               .partition = partition,
               .tombstone = true,
               .w = {port::QuorumLevel::Kind::quorum},
               .hlc = HybridClock::bounded(0, view.time)};
-  const auto r = level_before_expiry(write, view, state_->self);
-  ++state_->removals.in_flight;
-  const Expiry expiry{bound(view, write.key, nullptr, nullptr), bound};
-  InformedWrite removal(&state_->removals, expiry, r, std::move(write));
-  state_->requests.start(std::move(removal), 0, view.now + state_->config.timeout, view, out);
+  const auto r = level_before_expiry(write, view, state.self);
+  ++state.removals.in_flight;
+  InformedWrite removal(&state.removals, std::move(intent), r, std::move(write));
+  state.requests.start(std::move(removal), 0, view.now + state.config.timeout, view, out);
+}
+
+}  // namespace
+
+void Coordinator::remove_expired(ring::Key key, ExpiryBound bound, const View& view, port::Outbox& out) {
+  const Expiry expiry{bound(view, key, nullptr, nullptr), bound};
+  begin_removal(*state_, std::move(key), expiry, view, out);
+}
+
+void Coordinator::remove_overwritten(ring::Key key, const View& view, port::Outbox& out) {
+  begin_removal(*state_, std::move(key), Erasure{}, view, out);
 }
 
 const Removals& Coordinator::removals() const { return state_->removals; }

@@ -54,6 +54,8 @@ class Coordinator {
                                         const causal::Sibling* value);
   /// Replaces the key's expired values with a tombstone. A failure is left to the next sweep.
   void remove_expired(ring::Key key, ExpiryBound bound, const View& view, port::Outbox& out);
+  /// Does the same with the values that have lost to an overwrite.
+  void remove_overwritten(ring::Key key, const View& view, port::Outbox& out);
   const Removals& removals() const;
 
   /// A client's write from a node that is no replica of its key. One under another version

@@ -223,9 +223,16 @@ Progress InformedWrite::decide(Expiry expiry, causal::Object& current, Step& ste
     return std::min({step.view.time.ago(expiry_grace_ms), expiry.deadline_max,
                      expiry.bound(step.view, write_.key, &current, &value)});
   };
-  const bool changes = causal::remove_expired(current, due, defaults_for(write_.key, step.view).replace);
-  std::erase_if(current.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
-  write_.base = causal::encode_compact(current);
+  return keep_only(current, causal::remove_expired(current, due, defaults_for(write_.key, step.view).replace), step);
+}
+
+Progress InformedWrite::decide(Erasure, causal::Object& current, Step& step) {
+  return keep_only(current, causal::remove_overwritten(current), step);
+}
+
+Progress InformedWrite::keep_only(causal::Object& remaining, bool changes, Step& step) {
+  std::erase_if(remaining.siblings, [](const causal::Sibling& sibling) { return sibling.tombstone; });
+  write_.base = causal::encode_compact(remaining);
   return write_if(changes, step);
 }
 

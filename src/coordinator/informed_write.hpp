@@ -33,11 +33,13 @@ struct Expiry {
   std::uint64_t deadline_max{};  ///< a linked site may still extend later ones
   Coordinator::ExpiryBound bound{};
 };
+/// Replaces the values that have lost to an overwrite with a tombstone.
+struct Erasure {};
 /// Waits for the cluster's time. Only a retry reads, to find its earlier attempts.
 struct PlainPut {};
 /// Only looks for the earlier attempts of a retry.
 struct RepeatOnly {};
-using Intent = std::variant<Deletion, SavedValue, SavedState, Overwrite, Touch, Expiry, PlainPut, RepeatOnly>;
+using Intent = std::variant<Deletion, SavedValue, SavedState, Overwrite, Touch, Expiry, Erasure, PlainPut, RepeatOnly>;
 
 /// The first stage of a write that needs the key's state or the cluster's time. Nothing is written if nothing would
 /// change.
@@ -97,10 +99,13 @@ class InformedWrite {
   Progress decide(Overwrite, const causal::Object& current, Step& step);
   Progress decide(Touch, const causal::Object& current, Step& step);
   Progress decide(Expiry expiry, causal::Object& current, Step& step);
+  Progress decide(Erasure, causal::Object& current, Step& step);
   Progress decide(PlainPut, const causal::Object&, Step& step) { return write_if(true, step); }
   Progress decide(RepeatOnly, const causal::Object& current, Step& step);
   /// Has the write replace what was read, and further dots.
   void cover(const causal::Object& read, causal::VersionVector further, const Step& step);
+  /// Has the write remove the values that were taken out of `remaining`, if there are any.
+  Progress keep_only(causal::Object& remaining, bool changes, Step& step);
   /// Continues with the write, or answers that there is nothing to write.
   Progress write_if(bool changes, Step& step);
   Progress join(const causal::Object& state, Step& step);

@@ -118,8 +118,9 @@ void Delivery::deliver(storage::ListHintsAnswer page, Step& step) {
   complete_to_ = std::move(page.complete_to);
   const bool given_up = leaving(step) && !step.view.peers.reachable(target_);
   const bool fenced = step.view.ring.is_fenced(target_);
+  const bool excluded = step.view.ring.is_excluded(target_);
   const auto strays = std::ranges::partition(page.hints, [&](const auto& hint) {
-    if (fenced && is_expired_payload(hint, step)) return false;
+    if (fenced && (is_expired_payload(hint, step) || (hint.has_payload && excluded))) return false;
     return (step.view.ring.owns(target_, hint.partition) && !given_up) || planted(Bug::hint_to_old_owner);
   });
   move_on({std::move_iterator(strays.begin()), std::move_iterator(strays.end())}, step);

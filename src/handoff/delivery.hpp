@@ -27,7 +27,7 @@ struct Step : port::Step {
 /// wait for one that is down: what it owes that one goes to the other replicas, as soon as a majority is there.
 ///
 /// Hints for a fenced target are discarded, since it pulls what it lacks. A payload is an acknowledged copy of a sloppy
-/// write: it stays until its values have expired, and then goes to the other replicas.
+/// write: it goes to the other replicas once the target is excluded, or its values have expired.
 class Delivery {
  public:
   explicit Delivery(NodeId target) : target_(target) {}

@@ -101,6 +101,7 @@ void Cluster::on_stop(Instant now, port::Outbox& out) {
   atomic.on_stop(view(now), out);
   coordinator.on_stop(out);
   expiry.on_stop();
+  erasure.on_stop();
   change_requests.on_stop(out);
   run(now, out, [&] {
     local_site.server().on_stop();
@@ -143,6 +144,7 @@ void Cluster::on_peer_lost(NodeId node, Instant now, port::Outbox& out) {
 void Cluster::on_node_timer(port::Ticket ticket, Instant now, port::Outbox& out) {
   actor_check.on_timer(ticket, now, out);
   expiry.on_timer(ticket, view(now), out);
+  erasure.on_timer(ticket, view(now), out);
   if (ticket == poll_timer_) poll_members(now, out);
 }
 
@@ -167,6 +169,7 @@ void Cluster::on_node_stored(port::Ticket ticket, Result<storage::Answer>& answe
     for (const auto& merged : removed->merges)
       if (merged && merged->to_show) replica.show_to_others(*merged, ring(), out);
   expiry.on_stored(ticket, answer, view(now), out);
+  erasure.on_stored(ticket, answer, view(now), out);
   if (ticket == book_saving_ && !answer) book_saved_ = 0;  // disk full: retry at the next poll
 }
 
@@ -186,6 +189,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   clock.tick(view(now), out);
   policy_age.poll(view(now), out);
   last_backup.poll(view(now), out);
+  if (ready) erasure.poll(view(now), out);
   atomic.poll(view(now), out);
   poll_sites(now, out);
   flow.poll(view(now), out);

@@ -13,6 +13,7 @@
 #include "admin/policy/token_uses.hpp"
 #include "atomic/service.hpp"
 #include "coordinator/coordinator.hpp"
+#include "erasure/service.hpp"
 #include "expiry/cluster_clock.hpp"
 #include "expiry/sweep.hpp"
 #include "feed/service.hpp"
@@ -153,6 +154,13 @@ struct Cluster {
   health::QuorumWatch quorum_watch;
   const health::Roster roster{boot.node, book, membership, reaches, voters, joiners, sightings};
   health::EventWatch events;
+
+  erasure::Service erasure{
+      {roster, reaches, coordinator, atomic, repair, early_repair, transfer, handoff, recovering.partitions()},
+      boot,
+      config.erase_within,
+      tickets,
+      started};
 
   sites::LocalSite local_site{{boot.node, boot.nonce}, recovering.partitions(), reaches};
   feed::Service change_feed{local_site, record.secret, [this] { return atomic.highest_round(); }};

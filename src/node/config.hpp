@@ -57,6 +57,7 @@ struct Config {
   std::vector<Address> siblings{};
   bool surplus{};  ///< beyond `node.count`: it exits once it is no member and has handed over its data
   Duration link_suspend_after = 3h;  ///< the lag from which garbage no longer waits for a link or consumer
+  Duration erase_within = 24h * 14;  ///< no file keeps deleted data for longer
 };
 
 }  // namespace starling::node

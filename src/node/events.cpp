@@ -244,4 +244,8 @@ void EventDispatch::operator()(port::SiteAnswer&& event) {
     cluster->run(now, out, [&] { cluster->local_site.runner().on_answer(std::move(event)); });
 }
 
+void EventDispatch::operator()(port::ChunksSwept&& event) {
+  if (auto& cluster = rooms.cluster) cluster->erasure.on_swept(std::move(event), cluster->view(now), out);
+}
+
 }  // namespace starling::node

@@ -23,6 +23,7 @@ struct EventDispatch {
   void operator()(port::SeedsResolved&& event);
   void operator()(port::StopAsked&& event);
   void operator()(port::SiteAnswer&& event);
+  void operator()(port::ChunksSwept&& event);
   /// Begins a request that has been admitted.
   void begin(port::ClientAsked&& event) const;
 

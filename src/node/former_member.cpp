@@ -16,6 +16,12 @@ std::vector<Address> addresses(const Cluster& cluster) {
   return addresses;
 }
 
+/// Deletes the partitions that were handed over, since no later delete will reach this disk.
+bool has_erased_files(Cluster& cluster, Instant now, port::Outbox& out) {
+  cluster.transfer.forgo_grace();
+  return cluster.transfer.leftovers().kept() == 0 && cluster.erasure.erase_before_exit(cluster.view(now), out);
+}
+
 }  // namespace
 
 /// Members that have not learnt the ring without this node still need its vote.
@@ -49,6 +55,7 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
   if (!leftovers.known_by_now()) return;
   if (was_member_ || cluster.fenced || cluster.config.surplus) {
     if (rooms.life == Rooms::Life::stopping || !has_handed_over(cluster, now, out)) return;
+    if (!cluster.fenced && !has_erased_files(cluster, now, out)) return;
     out.notice(port::NoticeKind::leaving, port::Severity::info, {},
                cluster.fenced ? with_node_files("was removed by force, and has handed over its data: it can only come "
                                                 "back as a new node, without its files")

@@ -99,9 +99,11 @@ void InquiryDispatch::operator()(port::RepairNowRequest&& request) {
     }
     std::erase_if(partitions, [&](PartitionId one) { return one != *request.partition; });
   }
+  const auto ordered_ms = request.erase ? cluster.erasure.order(cluster.view(now), out) : 0;
+  if (!ordered_ms) return out.answer(client, port::Failure{.error = ordered_ms.error(), .acked = {}});
   if (request.reclaim) cluster.exclusions.reclaim(std::move(request.requester), cluster.view(now), out);
   if (!partitions.empty()) cluster.repair.on_order(partitions, cluster.view(now), out);
-  out.answer(client, port::RepairNowReply{static_cast<std::uint32_t>(partitions.size())});
+  out.answer(client, port::RepairNowReply{static_cast<std::uint32_t>(partitions.size()), *ordered_ms});
 }
 
 port::ReconcileReply InquiryDispatch::reconcile_outside(const port::ChangeRequest& request) const {

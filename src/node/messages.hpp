@@ -179,6 +179,7 @@ struct ClusterMessages : CommonMessages {
     const bool surveyed = message.reply_wanted && message.survey != 0;
     if (surveyed) cluster.votes.finish_pending(now, out);
     cluster.token_uses.merge(std::exchange(message.token_uses, {}));
+    cluster.erasure.on_report(from, message, cluster.view(now));
     cluster.reaches.on_message(from, message, cluster.view(now), out,
                                surveyed ? cluster.token_uses.all() : std::vector<wire::TokenUse>());
   }

@@ -246,6 +246,7 @@ void Node::step(const ConfigChanged& event, Instant now, port::Outbox& out) {
   config.large_rate = changed.large_rate;
   config.users_stale_after = changed.users_stale_after;
   config.link_suspend_after = changed.link_suspend_after;
+  config.erase_within = changed.erase_within;
   config.transfer.rate = changed.transfer.rate;
   config.transfer.leftover_grace = changed.transfer.leftover_grace;
   config.repair.interval = changed.repair.interval;

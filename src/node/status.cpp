@@ -67,6 +67,8 @@ void add_administration(const Cluster& cluster, WallTime wall, Instant now, port
   status.backup_age_ms = cluster.last_backup.age_ms(wall, cluster.view(now));
   health::add_sites(roster, now, status);
   health::add_garbage(cluster.view(now), status);
+  status.erasure = cluster.erasure.status(cluster.view(now));
+  append(status.warnings, erasure::overdue_warning(status.erasure));
   health::add_age(roster.ring(), cluster.baseline_exchange.age(), status);
   admin::add_users(roster.ring(), cluster.policy_age, now, wall, status);
 }

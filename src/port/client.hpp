@@ -264,6 +264,7 @@ struct StatusReply {
   std::vector<LinkStatus> links{};
   std::vector<HomeStatus> homes{};
   std::optional<Age> age{};  ///< absent without a ring
+  Erasure erasure{};
 
   bool passes_probe() const { return ready && unready.empty(); }
 };

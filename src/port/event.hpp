@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -91,10 +92,17 @@ struct SiteAnswer {
   Ticket ticket;
   Result<Bytes> payload;
 };
+/// The outcome of SweepChunks.
+struct ChunksSwept {
+  Ticket ticket;
+  /// Ascending hashes of the uploads that no key refers to, and that have to stay for now. Unset if the sweep could not
+  /// check all uploads.
+  std::optional<std::vector<std::uint64_t>> left;
+};
 
 /// No alias: what copies, moves and destroys any kind is compiled in event.cpp alone: a third less to build.
 struct Event : std::variant<MessageArrived, DatagramArrived, TimerElapsed, StorageAnswered, ClientAsked, PeerConnected,
-                            PeerDisconnected, SeedsResolved, StopAsked, SiteAnswer> {
+                            PeerDisconnected, SeedsResolved, StopAsked, SiteAnswer, ChunksSwept> {
   using variant::variant;
   Event();
   Event(const Event&);

@@ -57,6 +57,11 @@ struct SiteCall {
   SiteRoute route;
   Bytes payload;
 };
+/// Runs the sweep of large values (gateway/large/sweep.hpp). ChunksSwept follows, unless a later request replaces this.
+struct SweepChunks {
+  Ticket ticket;
+  bool urgent{};
+};
 /// Peer connections made from now on say they belong to this cluster.
 struct JoinedCluster {
   ClusterId cluster;
@@ -71,7 +76,7 @@ struct Halt {
 
 /// No alias: what copies, moves and destroys any kind is compiled in outbox.cpp alone: a third less to build.
 struct Effect : std::variant<SendMessage, SendToAddress, SendDatagram, Introduce, ArmTimer, Store, AnswerClient,
-                             JoinedCluster, BecameReady, Halt, Notice, SiteCall, ForgetPeer> {
+                             JoinedCluster, BecameReady, Halt, Notice, SiteCall, ForgetPeer, SweepChunks> {
   using variant::variant;
   Effect();
   Effect(const Effect&);

@@ -19,6 +19,7 @@ struct RepairNowRequest {
   std::optional<PartitionId> partition;
   bool reclaim{};  ///< all members also reap their tombstones now, and those that are down are excluded
   std::optional<ring::Requester> requester{};
+  bool erase{};  ///< all members also erase from their files what has been deleted so far
 };
 
 /// How far this node's partitions are known to be what the other replicas hold.
@@ -56,6 +57,7 @@ struct RepairStatusReply {
 };
 struct RepairNowReply {
   std::uint32_t partitions{};  ///< so many will be compared
+  std::uint64_t ordered_ms{};  ///< with `erase`: it is done when Erasure::erased_ms has reached this
 };
 
 /// What former actors cost a node (docs/internals/ageing.md).
@@ -63,6 +65,22 @@ struct Age {
   std::uint64_t actors{};           ///< of its partition that has had the most
   std::uint64_t context_entries{};  ///< the most that a partition's clock has outside its baseline
   std::uint64_t baseline_bytes{};
+};
+
+/// How far the cluster has erased deleted data from its files. Times are milliseconds since 1970.
+struct Erasure {
+  /// A member that has not finished its part.
+  struct Delay {
+    NodeId node;
+    std::string waits_for;  ///< one word, for programs
+    std::string text;       ///< a sentence
+  };
+  std::optional<std::uint64_t> erased_ms{};   ///< no member's files hold anything that was deleted before this
+  std::optional<std::uint64_t> ordered_ms{};  ///< of the last order
+  bool in_progress{};                         ///< some member is still working on that order
+  std::uint64_t within_ms{};                  ///< the setting
+  std::uint64_t overdue_ms{};                 ///< by how much `erased_ms` is older than that allows
+  std::vector<Delay> delays{};                ///< those that others wait for come first
 };
 
 /// One kind of garbage, as the status shows it.

@@ -160,6 +160,9 @@ struct Feature {
   static constexpr ClusterFeature site_records{since("0.7.0")};
   /// Contexts, rows and messages may name a baseline (causal/baseline.hpp).
   static constexpr ClusterFeature baselines{since("0.7.0")};
+  /// Every member searches its rows for deleted data, and reports how far it has erased.
+  static constexpr ClusterFeature erasure{
+      since("0.7.0"), {.code = ErrorCode::unsupported, .message = "erasure needs 'kvcli cluster upgrade finish'"}};
   /// Members speak version 2 of the site messages.
   static constexpr PeerFeature site_messages_2{since("0.7.0")};
 };

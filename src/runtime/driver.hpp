@@ -86,6 +86,7 @@ class Driver final : public EventSink {
   void carry_out(port::Store& effect) { disk_.submit(effect.ticket, std::move(effect.command)); }
   void carry_out(port::AnswerClient& effect);
   void carry_out(port::JoinedCluster& effect);
+  void carry_out(port::SweepChunks& effect) { housekeeping_.request(effect); }
   void carry_out(port::BecameReady&);
   void carry_out(port::Halt& effect);
   void carry_out(port::Notice& effect) { log_.notice(effect); }

@@ -49,7 +49,13 @@ void Housekeeping::sweep(gateway::op::Sweep::Mode mode) {
 }
 
 void Housekeeping::tick(Instant now) {
+  if (auto swept = std::exchange(swept_, std::nullopt)) sink_.handle(*std::move(swept));
   if (channel_.in_flight() > 0) return;
+  if (const auto requested = std::exchange(requested_, std::nullopt)) {
+    answers_ = requested->ticket;
+    sweep(requested->urgent ? gateway::op::Sweep::Mode::urgent : gateway::op::Sweep::Mode::scheduled);
+    return poll();
+  }
   if (now < next_) {
     if (!is_extra_sweep_due(now)) return;
     sweep(is_short_ ? gateway::op::Sweep::Mode::urgent : gateway::op::Sweep::Mode::count);
@@ -68,6 +74,8 @@ void Housekeeping::answer(port::ClientToken token, port::ClientReply reply) {
 void Housekeeping::on_result(const gateway::Call&, gateway::Outcome&& outcome) {
   const auto* swept = std::get_if<gateway::Done>(&outcome);
   if (swept != nullptr) ended_ = gateway_.now();
+  if (const auto ticket = std::exchange(answers_, std::nullopt))
+    swept_ = {*ticket, swept != nullptr ? swept->uploads_left : std::nullopt};
   deleted_ = swept != nullptr && swept->count > 0;
   if (deleted_)
     log_.info(fmt::format("deleted the chunks of {} unreferenced large values or abandoned uploads", swept->count));

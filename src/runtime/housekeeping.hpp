@@ -2,7 +2,7 @@
 
 #include "base/random.hpp"
 #include "gateway/channel.hpp"
-#include "port/event.hpp"
+#include "port/outbox.hpp"
 #include "runtime/log/log.hpp"
 #include "runtime/loop/event_sink.hpp"
 
@@ -16,6 +16,8 @@ class Housekeeping final : private gateway::Receiver {
 
   void tick(Instant now);
   void set_usage(const wire::Usage& usage);
+  /// Runs a sweep for the node at the next tick at which none is running.
+  void request(port::SweepChunks sweep) { requested_ = sweep; }
   /// Takes the reply to one of its own requests.
   void answer(port::ClientToken token, port::ClientReply reply);
 
@@ -33,6 +35,9 @@ class Housekeeping final : private gateway::Receiver {
   Log& log_;
   Random random_;
   Instant next_;
+  std::optional<port::SweepChunks> requested_;
+  std::optional<port::Ticket> answers_;  ///< the running sweep is the one that was requested
+  std::optional<port::ChunksSwept> swept_;
   std::int64_t requests_{};  ///< of the last sweep
   Instant began_;            ///< the last sweep or count
   Instant ended_;

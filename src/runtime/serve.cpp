@@ -8,6 +8,7 @@
 #include "runtime/auth/secured_mark.hpp"
 #include "runtime/config/environment.hpp"
 #include "runtime/config/units.hpp"
+#include "runtime/disk/old_copies.hpp"
 #include "runtime/disk/open_storage.hpp"
 #include "runtime/disk/storage_location.hpp"
 #include "runtime/driver.hpp"
@@ -86,7 +87,8 @@ node::Config node_config(const Settings& settings, const Endpoints& endpoints, c
                      .scrub_period = settings.scrub.period},
           .siblings = launch != nullptr ? launch->siblings(endpoints.peer.announced) : std::vector<Address>(),
           .surplus = launch != nullptr && launch->layout.is_surplus(launch->number),
-          .link_suspend_after = settings.link.suspend_after};
+          .link_suspend_after = settings.link.suspend_after,
+          .erase_within = settings.erasure.within};
 }
 
 /// Names a lack of inodes, which the system reports as a lack of space.
@@ -312,7 +314,8 @@ Result<> serve(const Settings& settings, const ReadSettings& again, const Launch
       *engine, random.fork(),
       {.digests = cache.digest_bytes() / storage::DigestCache::entry_bytes,
        .hints_max = settings.handoff.hints_max,
-       .clock = [] { return Instant{std::chrono::steady_clock::now().time_since_epoch()}; }},
+       .clock = [] { return Instant{std::chrono::steady_clock::now().time_since_epoch()}; },
+       .erase_old_copies = std::bind_front(erase_old_copies, settings.node.data_dir)},
       std::move(boot.trees));
   if (!shard) {
     doubt_storage(settings);

@@ -135,6 +135,8 @@ void ClusterRun::start(Instant until) {
   keep_polling();
   if (setting_.supervised) supervise();
   if (setting_.reclaims) keep_asking("repair.now", port::RepairNowRequest{.reclaim = true}, Random(~config_.seed * 59));
+  if (config_.erasure)
+    keep_asking("cluster.erase", port::RepairNowRequest{.erase = true}, Random(~config_.seed * 179), 30s);
   if (regroups(config_, setting_) && !config_.maintenance)
     keep_asking("cluster.regroup", port::ChangeRequest{.kind = port::ChangeRequest::Kind::regroup, .timeout = 2s},
                 Random(~config_.seed * 107));
@@ -154,13 +156,14 @@ void ClusterRun::poll() {
   if (maintenance_) maintenance_->poll();
 }
 
-void ClusterRun::keep_asking(const char* method, const port::ClientRequest& request, Random random) {
+void ClusterRun::keep_asking(const char* method, const port::ClientRequest& request, Random random,
+                             Duration pause_max) {
   const HostIndex host = random.below(setting_.hosts);
-  const Duration pause = 1ms * static_cast<int>(random.below(3000));
+  const Duration pause = 1ms * static_cast<int>(random.below(pause_max / 1ms));
   world_.agenda().after(pause, [=, this] {
     if (recovering_) return;
     administer(world_.host(host), method, request);
-    keep_asking(method, request, random);
+    keep_asking(method, request, random, pause_max);
   });
 }
 

@@ -80,7 +80,7 @@ class ClusterRun {
   void keep_polling();
   void poll();
   /// Sends the request to some node every few seconds, until the faults end.
-  void keep_asking(const char* method, const port::ClientRequest& request, Random random);
+  void keep_asking(const char* method, const port::ClientRequest& request, Random random, Duration pause_max = 3s);
   void supervise();
   void schedule(const Fault& fault);
   /// Appends violations, and names this site in them.

@@ -9,6 +9,7 @@
 #include "sim/check/query_rules.hpp"
 #include "sim/check/story.hpp"
 #include "sim/cluster_run.hpp"
+#include "sim/erasure_check.hpp"
 #include "sim/link_run.hpp"
 #include "sim/pressure.hpp"
 #include "sim/scaling.hpp"
@@ -36,6 +37,7 @@ class Trial {
     const bool has_recovered = is_sound();
     conclude();
     count();
+    if (config_.erasure && has_recovered && is_sound()) demand_erasure();
     if (config_.aged && has_recovered && is_sound()) demand_young_size();
     return std::move(result_);
   }
@@ -189,6 +191,13 @@ class Trial {
     if (is_sound()) result_.story = story;
     result_.coverage.add(verdict.coverage);
     std::ranges::move(verdict.take(), std::back_inserter(result_.violations));
+  }
+
+  void demand_erasure() {
+    Random random(~config_.seed * 173);
+    const ErasurePlan plan{.is_ordered = random.chance(3, 4), .faults = static_cast<int>(random.below(6))};
+    if (auto violation = check_erasure(world(), plan, clusters_.front().has_lost_data(), result_.coverage))
+      result_.violations.push_back(*std::move(violation));
   }
 
   void demand_young_size() {

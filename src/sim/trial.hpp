@@ -37,6 +37,7 @@ struct TrialConfig {
   bool http{};      ///< FetchClients work too; implies `data_model`
   bool feed{};      ///< a FeedReader works too
   bool aged{};      ///< the clusters begin old (faults/age.hpp), and must end young (young_size.hpp)
+  bool erasure{};   ///< an operator orders erasures during the faults, and one is checked at the end
   bool sites{};     ///< two or three linked clusters (sites_setting.hpp)
   /// Of the faults that are drawn, those that happen, by their number; without it all of them. What is drawn is the
   /// same either way.

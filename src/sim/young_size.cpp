@@ -24,6 +24,8 @@ void for_each_ready(World& world, const auto& visit) {
     if (world.in_service(host) && world.host(host).ready()) visit(host);
 }
 
+}  // namespace
+
 void install_newest_release(World& world) {
   for_each_ready(world, [&](HostIndex index) {
     Host& host = world.host(index);
@@ -36,7 +38,6 @@ void install_newest_release(World& world) {
   });
 }
 
-/// Takes the next step to a cluster in which nothing holds garbage back.
 void tidy_up(World& world) {
   HostIndex host = 0;
   while (host < world.hosts() && !world.host(host).ready()) ++host;
@@ -59,6 +60,8 @@ void tidy_up(World& world) {
     world.ask(host, port::PolicyRequest{ring::policy_change(change)});
   }
 }
+
+namespace {
 
 std::vector<storage::ScannedRow> plain_rows(Host& host, const ring::Ring& ring) {
   std::vector<storage::ScannedRow> rows;

@@ -247,12 +247,16 @@ auto fields(Of<Settings> auto& m) {
   return std::tie(m.replicas, m.partitions, m.expected_nodes, m.read, m.write, m.probe_period, m.durable);
 }
 auto fields(Of<TokenUse> auto& m) { return std::tie(m.token, m.unix_ms); }
+auto fields(Of<ErasureReport> auto& m) {
+  return std::tie(m.ordered_ms, m.delivered_ms, m.rows_ms, m.files_ms, m.cluster_ms, m.tried_ms, m.stalled,
+                  m.waits_for, m.reason);
+}
 constexpr MessageKind kind(Type<Reach>) { return {44, "reach", 2}; }
 auto fields(Of<Reach> auto& m) {
   return list(m.missed, m.reply_wanted, since(3, m.usage), since(3, m.lost_rows), since(5, m.recovering),
               since(5, m.limitation), since(5, m.epoch), since(5, m.settings), since(5, m.survey),
               since(5, m.ring_pending), since(5, m.token_uses), since(6, m.events_digest), since(6, m.events),
-              since(6, m.links));
+              since(6, m.links), since(7, m.erasure));
 }
 
 constexpr MessageKind kind(Type<CommitLatency>) { return {45, "commit_latency", 3}; }

@@ -16,6 +16,7 @@
 #include "storage/write_memory.hpp"
 #include "wire/atomic_messages.hpp"
 #include "wire/bucket_messages.hpp"
+#include "wire/erasure_report.hpp"
 #include "wire/link_report.hpp"
 #include "wire/member_update.hpp"
 #include "wire/repair_messages.hpp"
@@ -357,6 +358,7 @@ struct Reach {
   std::uint64_t events_digest{};       ///< of the sender's health::EventLog
   std::vector<ClusterEvent> events{};  ///< that log, unless the receiver is known to have the same
   std::vector<LinkReport> links{};
+  ErasureReport erasure{};
   friend bool operator==(const Reach&, const Reach&) = default;
 };
 /// The sender's recent commit latency (health/observe/slow_disks.hpp).

@@ -27,6 +27,7 @@ sources = files('../support/plant_from_environment.cpp', 'histories/agreement_hi
   'histories/availability_histories.cpp', 'histories/collection_histories.cpp', 'histories/exclusion_histories.cpp',
   'histories/expiry_histories.cpp', 'histories/healing_histories.cpp', 'histories/histories.cpp', 'histories/idempotency_histories.cpp',
   'histories/attempt_histories.cpp', 'histories/site_histories.cpp', 'histories/ageing_histories.cpp',
+  'histories/erasure_histories.cpp',
   'histories/overload_histories.cpp', 'histories/retry_histories.cpp', 'histories/ring_histories.cpp', 'histories/unsynced_histories.cpp')
 foreach subject : subjects
   sources += files(subject + '_test.cpp')
@@ -57,6 +58,8 @@ foreach name, arguments : {
   'all options': ['--seed', '1001', '--seeds', '100', '--all-options'],
   'linked sites': ['--seed', '101', '--seeds', '10', '--sites'],
   'aged clusters': ['--seeds', '10', '--aged'],
+  'erasure': ['--seeds', '8', '--erasure'],
+  'erasure on SQLite': ['--seeds', '4', '--erasure', '--engine', 'sqlite'],
   'pressure': ['--seed', '101', '--seeds', '30', '--pressure'],
   'scaling': ['--seeds', '40', '--scaling'],
   'maintenance': ['--seeds', '30', '--maintenance'],

@@ -43,7 +43,7 @@ foreach priority, subjects : {
         'backup', 'backup_data_model', 'backup_encryption', 'backup_increments', 'backup_items',
         'backup_quorum', 'backup_repair', 'backup_rotation',
         'bounded_memory', 'client_library', 'completion', 'compression', 'credentials',
-        'data_commands', 'develop_guides', 'export', 'file_access', 'gunicorn', 'http', 'http_data_model', 'http_v2',
+        'data_commands', 'develop_guides', 'erasure', 'export', 'file_access', 'gunicorn', 'http', 'http_data_model', 'http_v2',
         'idempotency', 'import_files', 'install_guide', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'link_backup',
         'link_commands', 'local_cluster', 'log_engine', 'manual', 'metrics', 'migrating', 'moving', 'node_leaves', 'one_node',
         'openapi', 'operator', 'optimise', 'other_kind', 'phpredis', 'placement', 'ports', 'proxy', 'python',

@@ -114,10 +114,13 @@ void add_what(CLI::App& app, Plan& plan) {
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--aged", plan.aged, "Begin with hundreds of former actors and members, or with a restore")
       ->excludes("--pressure", "--scaling");
+  app.add_flag("--erasure", plan.erasure, "Erase deleted data during and after the faults, and search the files for it")
+      ->excludes("--pressure", "--scaling");
   app.add_flag("--feed", plan.feed, "Add a reader that keeps a copy of the cluster by its change feed")
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--sites", plan.sites, "Run two or three linked clusters, with faults within and between them")
-      ->excludes("--pressure", "--all-options", "--scaling", "--maintenance", "--machines", "--http");
+      ->excludes("--pressure", "--all-options", "--scaling", "--maintenance", "--machines", "--http",
+                 "--erasure");
   app.add_option_function<std::string>(
          "--mutant", [&plan](const std::string& name) { plan.mutant = mutant_of(name); },
          "Plant this bug in the nodes, to see it found")

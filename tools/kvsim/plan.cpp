@@ -51,6 +51,7 @@ sim::TrialConfig Plan::trial(std::uint64_t of_seed, std::uint64_t of_schedule) c
                           .http = http,
                           .feed = feed,
                           .aged = aged,
+                          .erasure = erasure,
                           .sites = sites,
                           .only = only,
                           .stop_after = stop_after,
@@ -84,6 +85,7 @@ std::string replay_command(const Plan& plan, const sim::TrialConfig& trial) {
   if (trial.sites) command += " --sites";
   if (trial.feed) command += " --feed";
   if (trial.aged) command += " --aged";
+  if (trial.erasure) command += " --erasure";
   if (trial.http) command += " --http";
   if (trial.pressure) command += " --pressure";
   if (trial.scaling) command += " --scaling";

@@ -38,6 +38,7 @@ struct Plan {
   bool machines{};
   bool feed{};
   bool aged{};
+  bool erasure{};
   bool sites{};
   std::optional<bool> collections;  ///< without it each seed draws
   std::uint32_t replicas = 3;

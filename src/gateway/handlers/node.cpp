@@ -47,6 +47,16 @@ void pack_reclaimed(wire::Packer& packer, const Call&, const Outcome& reply) {
   pack_as(packer, results::Reclaimed(), std::get<Done>(reply));
 }
 
+Action decode_erase(Arguments&, Options&) { return op::Direct{port::RepairNowRequest{.reclaim = true, .erase = true}}; }
+
+void pack_erasure_ordered(wire::Packer& packer, const Call&, const Outcome& reply) {
+  pack_as(packer, results::ErasureOrdered(), std::get<port::RepairNowReply>(reply));
+}
+
+void pack_erasure(wire::Packer& packer, const Call&, const Outcome& reply) {
+  pack_as(packer, results::Erasure(), std::get<port::StatusReply>(reply).erasure);
+}
+
 Action decode_ready(Arguments&, Options&) { return op::Direct{port::StatusRequest{.ask_members = false}}; }
 
 }  // namespace
@@ -65,6 +75,8 @@ std::span<const Handler> node_handlers() {
       {protocol::method("cluster.init"), decode_init},
       {protocol::method("repair.now"), decode_repair_now},
       {protocol::method("cluster.reclaim"), decode_as<op::Reclaim>, pack_reclaimed},
+      {protocol::method("cluster.erase"), decode_erase, pack_erasure_ordered},
+      {protocol::method("cluster.erasure"), decode_direct<port::StatusRequest>, pack_erasure},
       {protocol::method("node.health"), decode_as<op::Ping>},
       {protocol::method("node.ready"), decode_ready},
       {protocol::method("node.home"), decode_ready},

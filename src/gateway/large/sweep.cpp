@@ -1,6 +1,7 @@
 #include "gateway/large/sweep.hpp"
 
 #include <cstdint>
+#include <set>
 #include <utility>
 
 #include "base/ensure.hpp"
@@ -62,7 +63,8 @@ class Sweep final : public Task::State {
     left_.counted_ms = task_.gateway().wall_time().unix_ms;
     if (complete_ && mode_ != Mode::scheduled) task_.gateway().unreferenced = left_;
     task_.on_failure = nullptr;
-    if (complete_ || !task_.call().method->rpc) return task_.finish(Done{deleted_});
+    if (complete_) return task_.finish(Done{deleted_, std::vector(unreferenced_.begin(), unreferenced_.end())});
+    if (!task_.call().method->rpc) return task_.finish(Done{deleted_});
     task_.fail({ErrorCode::unavailable, "some large values could not be checked: see 'kvcli status', and try again"});
   }
 
@@ -126,6 +128,7 @@ class Sweep final : public Task::State {
   }
 
   void count() {
+    if (!entry_.leased(now_)) unreferenced_.insert(upload_.chance);
     if (mode_ == Mode::scheduled || entry_.leased(now_)) return next_upload();
     if (entry_.is_final()) {
       left_.replaced_bytes += entry_.bytes;
@@ -180,6 +183,7 @@ class Sweep final : public Task::State {
   port::QuorumLevel r_;
   int closings_ = 0;  ///< of the current upload; the read after one may meet a replica that lacks it
   wire::UnreferencedChunks left_;
+  std::set<std::uint64_t> unreferenced_;
   bool complete_ = true;
 };
 

@@ -248,6 +248,7 @@ struct Call {
 
 struct Done {
   std::uint64_t count{};
+  std::optional<std::vector<std::uint64_t>> uploads_left{};  ///< of a sweep, as in port::ChunksSwept
 };
 
 struct Data {

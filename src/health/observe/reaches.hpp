@@ -28,6 +28,7 @@ class Reaches {
   void set_limitation(std::string_view limitation) { own_.limitation = limitation; }
   void set_links(std::vector<wire::LinkReport> links) { own_.links = std::move(links); }
   void set_ring_pending(bool pending) { own_.ring_pending = pending; }
+  void set_erasure(wire::ErasureReport erasure) { own_.erasure = std::move(erasure); }
   /// Counts a row that another replica turned out to have lost.
   void on_row_lost(Instant now, port::Outbox& out);
   /// Returns the log that questions and replies carry, to members that have another.

@@ -100,4 +100,37 @@ struct Reclaimed : Map {
   }
 };
 
+/// An erasure that has begun.
+struct ErasureOrdered : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("ordered_ms", Time, always, "0.7.0", from.ordered_ms, to,
+          "It is complete when `erased_ms` of `cluster.erasure` has reached this time");
+  }
+};
+
+/// A member that is at work on an erasure, or holds it back.
+struct ErasureDelay : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("node", Id, always, "0.7.0", from.node, to.node, "The member");
+    FIELD("waits_for", Text, always, "0.7.0", from.waits_for, to.waits_for, "The reason in one word, such as `down`");
+    FIELD("text", Text, always, "0.7.0", from.text, to.text, "The same as a sentence");
+  }
+};
+
+/// How far deleted data has left the members' files.
+struct Erasure : Map {
+  static void fields(auto& visit, const auto& from, auto& to) {
+    FIELD("erased_ms", Time, if_set, "0.7.0", from.erased_ms, to.erased_ms,
+          "No member's files hold data that was deleted before this time. Absent until the first erasure has ended");
+    FIELD("within_ms", Duration, always, "0.7.0", from.within_ms, to.within, "The node's setting `erasure.within`");
+    FIELD("overdue_ms", Duration, always, "0.7.0", from.overdue_ms, to.overdue,
+          "By how much the cluster misses that bound, or 0");
+    FIELD("ordered_ms", Time, if_set, "0.7.0", from.ordered_ms, to.ordered_ms, "The last result of `cluster.erase`");
+    FIELD("in_progress", Flag, always, "0.7.0", from.in_progress, to.in_progress,
+          "A member has not yet done all that it can for that order");
+    FIELD("delays", Array<ErasureDelay>, always, "0.7.0", from.delays, to.delays,
+          "An entry for each member that is not idle. Those that only wait for others come last");
+  }
+};
+
 }  // namespace starling::protocol::results

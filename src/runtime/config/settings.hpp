@@ -98,6 +98,9 @@ struct Settings {
     Duration period = 24h * 7;
   } scrub;
   struct {
+    Duration within = 24h * 14;
+  } erasure;
+  struct {
     std::uint64_t rate_bytes = 100ULL << 20;  ///< per second
     Duration grace = 1h;                      ///< a former owner keeps what it has handed over for so long
   } transfer;

@@ -341,6 +341,9 @@ std::vector<Key> healing_keys() {
           "scrub.period", DurationForm{1min, year}, [](auto& s) -> auto& { return s.scrub.period; },
           "Every row is verified within this time, so that disk damage is found while other replicas are intact."),
       key(
+          "erasure.within", DurationForm{1min, 10 * year}, [](auto& s) -> auto& { return s.erasure.within; },
+          "Deleted, overwritten and expired data leaves the node's files within this time. That may rewrite them all."),
+      key(
           "transfer.rate", SizeForm{64 << 10}, [](auto& s) -> auto& { return s.transfer.rate_bytes; },
           "The maximum bytes per second that this node fetches during a ring change."),
       key(

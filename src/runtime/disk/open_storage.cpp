@@ -21,6 +21,7 @@
 #include "storage/memory/memory_engine.hpp"
 #include "storage/renaming.hpp"
 #include "storage/sqlite/check_mark.hpp"
+#include "storage/sqlite/rewrite_file.hpp"
 #include "storage/sqlite/salvage_file.hpp"
 
 namespace starling::runtime {
@@ -173,9 +174,16 @@ Result<OpenStorage> open_storage(const Settings& settings, Random& random) {
         [&] { return salvage_log_of(settings, options); });
   }
   const storage::SqliteOptions options = sqlite_options(settings);
-  return open_or_salvage(
+  auto opened = open_or_salvage(
       settings, random, options.file, storage::damaged_suffix, [&] { return open_file(options); },
       [&] { return storage::salvage_file(options); });
+  if (!opened) return opened;
+  // Only now, because the boot needs what a crash has left in the WAL.
+  std::unique_ptr<storage::SqliteEngine> engine(static_cast<storage::SqliteEngine*>(opened->engine.release()));
+  auto rewritten = storage::rewrite_file(std::move(engine), options);
+  if (!rewritten) return std::unexpected(std::move(rewritten.error()));
+  opened->engine = *std::move(rewritten);
+  return opened;
 }
 
 void doubt_storage(const Settings& settings) {

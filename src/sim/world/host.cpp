@@ -6,6 +6,7 @@
 #include "base/ensure.hpp"
 #include "flow/demand.hpp"
 #include "flow/work.hpp"
+#include "sim/world/connection.hpp"
 
 namespace starling::sim {
 
@@ -37,6 +38,17 @@ struct CarryOut {
       if (life == caller.life_) caller.receive(port::SiteAnswer{ticket, std::move(payload)});
     };
     host.call_site(host.index_, std::move(effect), answered);
+  }
+  void operator()(port::SweepChunks&& effect) {
+    host.agenda_.after(50us, [&node = host, life = host.life_, effect] {
+      if (life != node.life_) return;
+      using Sweep = gateway::op::Sweep;
+      const Sweep sweep{node.clock_.wall(), effect.urgent ? Sweep::Mode::urgent : Sweep::Mode::scheduled};
+      call(node, {&gateway::method_named("uploads.sweep"), {}, sweep}, [&node, life, effect](auto results) {
+        const auto* done = results ? std::get_if<gateway::Done>(&results->outcome) : nullptr;
+        if (life == node.life_) node.receive(port::ChunksSwept{effect.ticket, done ? done->uploads_left : std::nullopt});
+      });
+    });
   }
   void operator()(port::JoinedCluster&& effect) { host.hello_.cluster = effect.cluster; }
   void operator()(port::BecameReady&&) {

@@ -40,6 +40,7 @@ struct MixEvent {
     mix(event.ticket);
     trace.mix(event.payload ? *event.payload : event.payload.error().message);
   }
+  void operator()(const port::ChunksSwept& event) const { mix(event.ticket); }
 
  private:
   void mix(port::Ticket ticket) const {

@@ -69,7 +69,7 @@ constexpr std::array all = std::to_array<PlantedHistory>({
 std::optional<PlantedHistory> history_of(Bug bug) {
   for (const auto histories : {paxos_histories(), agreement_histories(), exclusion_histories(), collection_histories(),
                                overload_histories(), idempotency_histories(), site_histories(), attempt_histories(),
-                               ageing_histories(), std::span<const PlantedHistory>(all)})
+                               ageing_histories(), erasure_histories(), std::span<const PlantedHistory>(all)})
     for (const PlantedHistory& history : histories)
       if (history.bug == bug) return history;
   return std::nullopt;

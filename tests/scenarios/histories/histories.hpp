@@ -32,6 +32,7 @@ std::span<const PlantedHistory> idempotency_histories();
 std::span<const PlantedHistory> site_histories();
 std::span<const PlantedHistory> attempt_histories();
 std::span<const PlantedHistory> ageing_histories();
+std::span<const PlantedHistory> erasure_histories();
 
 // Of each kind.
 std::vector<Violation> read_behind_the_seal();

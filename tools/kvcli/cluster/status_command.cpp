@@ -138,8 +138,10 @@ void print_collections(const api::Status& status) {
   table.print();
 }
 
-void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads) {
+void print_json_status(const api::Status& status, const std::vector<api::UploadInfo>& uploads,
+                       const api::Result<api::Erasure>& erasure) {
   Json json = json_of(status);
+  if (erasure) json["erasure"] = json_of(*erasure);
   json["uploads"] = json_of(uploads);
   if (const std::string warning = plain_warning(status); !warning.empty()) json["warnings"].push_back(warning);
   print_json(json);
@@ -199,7 +201,7 @@ void print_age(const api::Age& age) {
                          age.actors, age.context_entries, bytes_in_words(age.baseline_bytes)));
 }
 
-void print_status(const api::Status& status, const api::RingInfo& ring) {
+void print_status(const api::Status& status, const api::RingInfo& ring, const api::Result<api::Erasure>& erasure) {
   const bool links_run = std::ranges::all_of(status.links, [](const auto& link) { return link.state == "running"; });
   if (all_well(status))
     print_line(links_run ? "All is well." : "This cluster is well, but not all its links are in step.");
@@ -226,6 +228,7 @@ void print_status(const api::Status& status, const api::RingInfo& ring) {
   print_collections(status);
   print_compression(status.members);
   print_backup(status);
+  if (erasure && status.epoch > 0) print_erasure(*erasure);
   print_garbage(status);
   if (status.age) print_age(*status.age);
   print_upgrade(status.members);
@@ -247,12 +250,13 @@ ExitCode status(Session& session, api::Client& client, const StatusArguments& ar
   if (!status) return report(status.error());
   std::ranges::sort(status->members, comes_before);
   const auto uploads = uploads_for_status(client, *status);
+  const auto erasure = client.erasure();  // nodes before release 0.7.0 lack the method
   if (session.settings.format == Format::json) {
-    print_json_status(*status, uploads);
+    print_json_status(*status, uploads, erasure);
   } else {
     const api::Result<api::RingInfo> ring = client.ring();
     if (!ring) return report(ring.error());
-    print_status(*status, *ring);
+    print_status(*status, *ring, erasure);
     print_upload_summary(uploads);
   }
   return all_well(*status) ? ExitCode::ok : ExitCode::error;

@@ -107,6 +107,14 @@ struct LinkList : Document {
   }
 };
 
+/// The output of `reclaim --erase`.
+struct Erase : Document {
+  static void fields(Fields& visit, bool complete, const api::Erasure& erasure) {
+    JSON_FIELD("complete", Flag, always, complete, "Every member has erased what was deleted before the command");
+    results::Erasure::fields(visit, results::unused, erasure);
+  }
+};
+
 /// The output of `reclaim`.
 struct Reclaim : Document {
   static void fields(Fields& visit, std::uint64_t large_values, const api::Status& status) {

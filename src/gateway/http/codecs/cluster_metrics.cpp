@@ -65,6 +65,17 @@ void append_link_metrics(std::vector<Metric>& metrics, const std::vector<port::L
                                 std::ranges::any_of(links, &port::LinkStatus::has_discarded) ? 1 : 0));
 }
 
+void append_erasure_metrics(std::vector<Metric>& metrics, const port::Erasure& erasure) {
+  metrics.push_back(port::gauge("starling_erased_until_seconds",
+                                "No member's files hold data that was deleted before this Unix time; 0 if unknown.",
+                                number(erasure.erased_ms.value_or(0)) / 1000));
+  const std::string reason = erasure.delays.empty() ? "nothing" : erasure.delays.front().waits_for;
+  metrics.push_back({"starling_erasure_overdue_seconds",
+                     "By how much the cluster misses erasure.within, and what it waits for.",
+                     Metric::Type::gauge,
+                     {{{{"waits_for", reason}}, number(erasure.overdue_ms) / 1000}}});
+}
+
 void append_age_metrics(std::vector<Metric>& metrics, const port::Age& age) {
   metrics.push_back(port::gauge("starling_actors", "Present and former writers of the partition that has had the most.",
                                 number(age.actors)));
@@ -101,6 +112,7 @@ void append_metrics(std::vector<Metric>& metrics, const port::StatusReply& statu
     metrics.push_back(port::gauge("starling_backup_age_seconds", "Time since the last complete backup began.",
                                   number(*status.backup_age_ms) / 1000));
   if (status.age) append_age_metrics(metrics, *status.age);
+  append_erasure_metrics(metrics, status.erasure);
   if (!status.links.empty()) append_link_metrics(metrics, status.links);
   if (!status.homes.empty())
     metrics.push_back(port::gauge("starling_homes_moving",
