@@ -159,6 +159,17 @@ class Streams(secured.SecuredTest):
         self.cli(self.target, "restore", "-", "--replace", "--yes", data=archive)
         self.assertEqual(self.content(self.target), self.content(self.source))
 
+    def test_a_value_that_is_replaced_while_it_is_streamed_is_restored_in_its_new_state(self):
+        self.put_large(self.source, "film", value=os.urandom(MIB) * 24)
+        with subprocess.Popen(self.command(self.source, "backup", "-"), stdout=subprocess.PIPE) as writer:
+            archive = writer.stdout.read(MIB)  # the writer now waits within the value
+            self.put_large(self.source, "film")
+            self.cli(self.source, "reclaim")  # deletes the old chunks
+            archive += writer.stdout.read()
+        self.assertEqual((writer.returncode, archive.count(b"row ahead")), (0, 2))
+        self.assertEqual(json.loads(self.cli(self.target, "-f", "json", "restore", "-", data=archive))["restored"], 1)
+        self.assertEqual(self.content(self.target), self.content(self.source))
+
     def test_memory_does_not_grow_with_a_value(self):
         self.put_large(self.source, "film", value=os.urandom(MIB) * 200)
         writer = subprocess.Popen(self.command(self.source, "backup", "-"), stdout=subprocess.PIPE)
