@@ -41,7 +41,7 @@ foreach priority, subjects : {
         'ring_change', 'security', 'sites_guide', 'three_nodes'],
   '0': ['addresses', 'ageing', 'atomic_items',
         'backup', 'backup_data_model', 'backup_encryption', 'backup_increments', 'backup_items',
-        'backup_quorum', 'backup_repair', 'backup_rotation',
+        'backup_offsite', 'backup_quorum', 'backup_repair', 'backup_rotation', 'backup_stream',
         'bounded_memory', 'client_library', 'completion', 'compression', 'credentials',
         'data_commands', 'develop_guides', 'erasure', 'export', 'file_access', 'gunicorn', 'http', 'http_data_model', 'http_v2',
         'idempotency', 'import_files', 'install_guide', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'link_backup',
