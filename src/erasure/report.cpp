@@ -35,7 +35,7 @@ port::Erasure Service::status(const port::View& view) const {
     status.in_progress |= works && !is_down;
     if (report.waits_for.empty()) continue;
     const std::string name = full_name_of(parts_.roster.membership, member.id);
-    status.delays.push_back({member.id, report.waits_for, fmt::format("node {} {}", name, report.reason)});
+    status.delays.push_back({member.id, report.waits_for, fmt::format("{} {}", name, report.reason)});
   }
   std::ranges::stable_sort(status.delays, {}, [](const auto& delay) { return delay.waits_for == "member"; });
   return status;

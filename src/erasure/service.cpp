@@ -112,7 +112,7 @@ Conditions Service::conditions(const port::View& view) const {
   if (!view.ring.settled()) known.disturbance = {"ring_change", "waits for the ring change to end"};
   for (const ring::Member& member : view.ring.members())
     if (member.fenced_at || !view.peers.reachable(member.id))
-      known.disturbance = {"member", "waits for node " + full_name_of(parts_.roster.membership, member.id)};
+      known.disturbance = {"member", "waits for " + full_name_of(parts_.roster.membership, member.id)};
   return known;
 }
 
@@ -126,9 +126,13 @@ std::uint64_t Service::lowest(std::uint64_t wire::ErasureReport::*time, std::uin
   return own;
 }
 
+/// All members begin their passes at about the same time, so that none waits long for the others' results.
+std::uint64_t Service::wanted_ms(std::uint64_t now_ms) const {
+  return std::max(schedule_.ordered_ms, now_ms / period_ms() * period_ms());
+}
+
 void Service::poll_rows(const Conditions& conditions, const Step& step) {
-  // All members begin at about the same time, so that none waits long for the others' results.
-  const std::uint64_t wanted_ms = std::max(schedule_.ordered_ms, step.now_ms() / period_ms() * period_ms());
+  const std::uint64_t wanted_ms = this->wanted_ms(step.now_ms());
   const bool is_outdated = pass_ && (pass_->until_ms() < schedule_.ordered_ms ||
                                      (pass_->until_ms() < wanted_ms && pass_->is_stalled(step) && !has_open_order()));
   if (pass_ ? is_outdated : rows_ms_ < wanted_ms)
@@ -234,7 +238,7 @@ std::uint64_t Service::cluster_files_ms(const port::View& view) const {
 }
 
 void Service::publish(const Conditions& conditions, const Step& step) {
-  const bool awaits_others = rows_ms_ > schedule_.last().rows_ms;
+  const bool awaits_others = schedule_.last().rows_ms < std::min(rows_ms_, wanted_ms(rows_ms_));
   Delay delay;
   if (!obstacle_.empty())
     delay = {"disk", obstacle_};

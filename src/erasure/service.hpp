@@ -74,6 +74,8 @@ class Service {
   Conditions conditions(const port::View& view) const;
   /// Returns the lowest of the other members' values and `own`. A member that has not reported under this ring has 0.
   std::uint64_t lowest(std::uint64_t wire::ErasureReport::*time, std::uint64_t own, const port::View& view) const;
+  /// Returns the time that a pass has to reach: that of the last order, or the start of the period.
+  std::uint64_t wanted_ms(std::uint64_t now_ms) const;
   std::uint64_t cluster_files_ms(const port::View& view) const;
   bool have_all_done_what_they_can(const Step& step) const;
 

@@ -67,8 +67,18 @@ class ErasureRun {
     const ring::Ring ring = ring_of(world_).value();
     for (HostIndex host = 0; host < world_.hosts(); ++host)
       if (world_.host(host).up() && ring.find(world_.host(host).id()) != nullptr) members_.push_back(host);
+    sweep_earlier_uploads();
     if (!plan_.is_ordered)
       for (const HostIndex host : members_) world_.host(host).config().erase_within = short_bound;
+  }
+
+  /// The chunks of commits that the faults have left in doubt stay for hours. These sweeps run as if days had passed.
+  void sweep_earlier_uploads() {
+    Host& host = world_.host(members_.front());
+    for (std::uint64_t years = 1; years <= 3; ++years, world_.run_for(10s)) {
+      const WallTime later{host.clock().wall().unix_ms + years * 365 * (24h / 1ms)};
+      call(host, {&gateway::method_named("uploads.sweep"), {}, gateway::op::Sweep{later}}, [](const auto&) {});
+    }
   }
 
   /// Does what `kvcli reclaim --erase` does, and runs it again if it gives up.

@@ -13,6 +13,7 @@ namespace starling::sim {
 namespace {
 
 constexpr BytesView marked_bucket = "marked";
+constexpr std::size_t small_chunk_bytes = 512;
 constexpr QuorumLevel of_all{QuorumLevel::Kind::all};
 constexpr QuorumLevel of_majority{QuorumLevel::Kind::quorum};
 
@@ -55,7 +56,9 @@ void MarkedData::put_large(const ring::Key& key, const Bytes& value) {
   const auto is_done = std::make_shared<bool>();
   gateway::Operation put{&gateway::method_named("kv.put"), {}, gateway::op::Put{.key = key, .read_first = true}};
   put.streamed = value.size();
-  call(world_.host(any_host()), std::move(put), [is_done](const auto&) { *is_done = true; }, value);
+  Host& host = world_.host(any_host());
+  host.gateway()->chunk_bytes = host.gateway()->inline_bytes_max = small_chunk_bytes;
+  call(host, std::move(put), [is_done](const auto&) { *is_done = true; }, value);
   world_.run_until([&] { return *is_done; }, 1min);
 }
 
@@ -100,7 +103,7 @@ void MarkedData::write_some(std::vector<port::ClientRequest>& removals) {
              fmt::format("GETSET swapped{} kept", number)});
 
   const ring::Key large = plain(mark("large key"));
-  put_large(large, mark("chunk") + Bytes(2 * world_.host(hosts_.front()).gateway()->chunk_bytes, '.'));
+  put_large(large, mark("chunk") + Bytes(3 * small_chunk_bytes, '.'));
   removals.push_back(port::PutRequest{.key = large, .tombstone = true, .w = of_majority});
 }
 
