@@ -106,6 +106,8 @@ struct Erasure {
     std::string node{};       ///< its id
     std::string waits_for{};  ///< one word
     std::string text{};       ///< the same as a sentence
+
+    using Bindings = BoundMembers<&Delay::node, &Delay::waits_for, &Delay::text>;
   };
   std::optional<std::uint64_t> erased_ms{};   ///< no member's files hold data that was deleted before this
   std::chrono::milliseconds within{};         ///< the setting `erasure.within`
@@ -113,6 +115,9 @@ struct Erasure {
   std::optional<std::uint64_t> ordered_ms{};  ///< the last result of Client::erase()
   bool in_progress{};                         ///< a member has not yet done all that it can for that order
   std::vector<Delay> delays{};
+
+  using Bindings = BoundMembers<&Erasure::erased_ms, &Erasure::within, &Erasure::overdue, &Erasure::ordered_ms,
+                                &Erasure::in_progress, &Erasure::delays>;
 };
 
 struct UploadListOptions {
@@ -252,7 +257,7 @@ struct Status {
   std::optional<std::uint32_t> failures_tolerated{};
   std::optional<std::chrono::milliseconds> backup_age{};  ///< the time since the last complete backup began
   std::optional<std::chrono::milliseconds> users_age{};   ///< since a majority confirmed the node's list of users
-  std::vector<Garbage> garbage{};  ///< only the kinds of which there is some
+  std::vector<Garbage> garbage{};                         ///< only the kinds of which there is some
 
   /// The size of a collection, estimated from a sample.
   struct CollectionSize {

@@ -176,7 +176,8 @@ bool is_overwritten(const Object& object, const Sibling& value) {
   const Contest contest(object, false);
   const Sibling* winner = contest.winner();
   // A replica that sees one attempt go takes the whole write for replaced.
-  const bool is_attempt_of_winner = winner != nullptr && names_single_write(value.request) && value.request == winner->request;
+  const bool is_attempt_of_winner =
+      winner != nullptr && names_single_write(value.request) && value.request == winner->request;
   return is_value(value) && contest.has_lost(value) && !is_attempt_of_winner;
 }
 

@@ -61,9 +61,8 @@ void RowPass::enter(Stage stage, const Step& step) {
 }
 
 bool RowPass::has_compared(const Step& step) const {
-  return std::ranges::all_of(repair_.status(step.view).pairs, [&](const repair::Status::Pair& pair) {
-    return pair.verified > stage_began_;
-  });
+  return std::ranges::all_of(repair_.status(step.view).pairs,
+                             [&](const repair::Status::Pair& pair) { return pair.verified > stage_began_; });
 }
 
 void RowPass::on_swept(port::ChunksSwept swept, const Step& step) {

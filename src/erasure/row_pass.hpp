@@ -47,12 +47,12 @@ class RowPass {
 
  private:
   enum class Stage : std::uint8_t {
-    chunks,     ///< the sweep deletes the large values that no key refers to
-    hints,      ///< all members deliver the writes that they keep for others
-    repair,     ///< anti-entropy ends the comparisons that may have begun earlier
-    compare,    ///< and then brings what this node lacks
-    rows,       ///< see RowSearch
-    other_data, ///< the hints, offloaded receipts and former partitions that this node has by then go
+    chunks,      ///< the sweep deletes the large values that no key refers to
+    hints,       ///< all members deliver the writes that they keep for others
+    repair,      ///< anti-entropy ends the comparisons that may have begun earlier
+    compare,     ///< and then brings what this node lacks
+    rows,        ///< see RowSearch
+    other_data,  ///< the hints, offloaded receipts and former partitions that this node has by then go
     done,
   };
 

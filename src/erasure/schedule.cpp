@@ -17,8 +17,8 @@ Schedule Schedule::decode(BytesView record) {
   ByteReader in(record);
   const auto read_mark = [&] { return Mark{in.varint(), in.varint(), in.varint(), in.varint()}; };
   Schedule schedule;
-  for (const auto time : {&schedule.began_ms, &schedule.files_ms, &schedule.cluster_ms, &schedule.ordered_ms,
-                          &schedule.tried_ms})
+  for (const auto time :
+       {&schedule.began_ms, &schedule.files_ms, &schedule.cluster_ms, &schedule.ordered_ms, &schedule.tried_ms})
     *time = in.varint();
   schedule.last_ = read_mark();
   schedule.marks_.resize(in.count(4));

@@ -54,7 +54,8 @@ void Service::poll(const port::View& view, port::Outbox& out) {
     if (view.ring.policy().allows(ring::Feature::erasure)) poll_rows(known, now);
     poll_files(now);
   }
-  if (const auto known_ms = cluster_files_ms(view); std::exchange(schedule_.cluster_ms, known_ms) != known_ms) save(now);
+  if (const auto known_ms = cluster_files_ms(view); std::exchange(schedule_.cluster_ms, known_ms) != known_ms)
+    save(now);
   publish(known, now);
 }
 
@@ -69,7 +70,8 @@ void Service::forget_future(const Step& step) {
 }
 
 Result<std::uint64_t> Service::order(const port::View& view, port::Outbox& out) {
-  if (!view.ring.policy().allows(ring::Feature::erasure)) return std::unexpected(ring::refusal_of(ring::Feature::erasure));
+  if (!view.ring.policy().allows(ring::Feature::erasure))
+    return std::unexpected(ring::refusal_of(ring::Feature::erasure));
   if (!view.time.latest)
     return fail(ErrorCode::not_ready, "this node has not yet compared its clock with the other members'; try again");
   // No earlier pass may count for it, whatever the clocks have done.
@@ -98,7 +100,8 @@ void Service::on_report(NodeId from, const wire::Reach& reach, const port::View&
   if (std::max({report.ordered_ms, report.rows_ms, report.delivered_ms}) > view.time.latest->unix_ms + clock_error_ms)
     return;
   reports_[from] = {report, reach.epoch};
-  if (report.ordered_ms > cluster_files_ms(view)) schedule_.ordered_ms = std::max(schedule_.ordered_ms, report.ordered_ms);
+  if (report.ordered_ms > cluster_files_ms(view))
+    schedule_.ordered_ms = std::max(schedule_.ordered_ms, report.ordered_ms);
 }
 
 // --- Rows -------------------------------------------------------------------------------------
@@ -175,8 +178,8 @@ void Service::poll_files(const Step& step) {
   const Schedule::Mark& last = schedule_.last();
   const std::uint64_t ordered_ms = schedule_.ordered_ms;
   const std::uint64_t rows_ms = step.view.ring.settled() ? lowest(&Report::rows_ms, rows_ms_, step.view) : 0;
-  const bool serves_order = (last.rows_ms < ordered_ms && rows_ms >= ordered_ms) ||
-                            (has_open_order() && have_all_done_what_they_can(step));
+  const bool serves_order =
+      (last.rows_ms < ordered_ms && rows_ms >= ordered_ms) || (has_open_order() && have_all_done_what_they_can(step));
   const bool is_due = rows_ms > last.rows_ms || step.now_ms() >= last.taken_ms + period_ms() ||
                       schedule_.due(step.now_ms(), within_ms()) != 0;
   if (serves_order || (is_due && step.view.now >= next_rewrite_))
@@ -230,8 +233,9 @@ std::uint64_t Service::cluster_files_ms(const port::View& view) const {
   std::uint64_t lowest_ms = UINT64_MAX;
   for (const ring::Member& member : view.ring.members()) {
     const auto found = reports_.find(member.id);
-    const std::uint64_t files_ms =
-        member.id == parts_.roster.self ? schedule_.files_ms : found != reports_.end() ? found->second.files_ms : 0;
+    const std::uint64_t files_ms = member.id == parts_.roster.self ? schedule_.files_ms
+                                   : found != reports_.end()       ? found->second.files_ms
+                                                                   : 0;
     lowest_ms = std::min(lowest_ms, files_ms != 0 ? files_ms : known_ms);
   }
   return lowest_ms;
@@ -265,6 +269,8 @@ void Service::publish(const Conditions& conditions, const Step& step) {
   parts_.reaches.ask(step.view, step.out);
 }
 
-void Service::save(const Step& step) const { step.store(storage::SaveRecord{Schedule::record_name, schedule_.encode()}); }
+void Service::save(const Step& step) const {
+  step.store(storage::SaveRecord{Schedule::record_name, schedule_.encode()});
+}
 
 }  // namespace starling::erasure

@@ -13,7 +13,7 @@ namespace starling::sim {
 namespace {
 
 constexpr const char* erased_rule = "erased";
-constexpr Duration short_bound = 10min;
+constexpr Duration short_bound = 15min;
 /// A crash makes a node wait for the records of deletes again.
 constexpr Duration time_per_fault = 5min;
 

@@ -118,8 +118,7 @@ class ExpirySearch {
       if (std::exchange(bytes_, bytes_ + key.bytes.size() + row.size()) >= searched_bytes_max)
         return RowPage::Verdict::no_room;
       std::optional<Bytes> outline;  // or the register's value would be decompressed
-      if (ring::is_register(key.kind) && open_row(key.token, row))
-        outline = outline_of(key.token, key.bytes, row);
+      if (ring::is_register(key.kind) && open_row(key.token, row)) outline = outline_of(key.token, key.bytes, row);
       auto object = decode_row(key.token, outline ? BytesView(*outline) : row, &baselines_);
       if (!object) return std::unexpected(std::move(object.error()));
       const std::uint64_t deadline = causal::next_expiry(*object);

@@ -43,7 +43,8 @@ void write_and_delete(Machine& machine, int rows) {
   REQUIRE(machine.boot());
   for (int i = 0; i < rows; ++i) {
     Bytes row;
-    for (auto left = 1 + random.below(i % 50 == 0 ? 600 : 20); left > 0; --left) row += i % 3 == 2 ? "<kept" : deleted_mark;
+    for (auto left = 1 + random.below(i % 50 == 0 ? 600 : 20); left > 0; --left)
+      row += i % 3 == 2 ? "<kept" : deleted_mark;
     transact(machine, [&](storage::Engine& engine) {
       return engine.insert(key_of(i), row) && engine.save_payload({NodeId{1}, key_of(i), {}}, row);
     });
@@ -137,6 +138,32 @@ TEST_CASE("a full disk is erased with its reserve, and without one the answer na
     if (reserve_bytes == 0) erase_all(machine);
     CHECK(file_with_deleted(machine.mount().files()) == "");
     CHECK(machine.dump().value() == before);
+  }
+}
+
+TEST_CASE("a row that is larger than the reserve can be deleted on a full disk, and is not called erased if it stays") {
+  Machine machine;
+  machine.reserve_bytes = 128U << 10;
+  REQUIRE(machine.open());
+  REQUIRE(machine.boot());
+  const ring::Key key = ring::Key::make("", "large").value();
+  Bytes row;
+  while (row.size() < 4 * machine.reserve_bytes) row += deleted_mark;
+  transact(machine, [&](storage::Engine& engine) { return engine.insert(key, row); });
+  REQUIRE(machine.engine().maintain(storage::Engine::Pace::idle));
+  machine.mount().capacity = machine.mount().files().bytes();
+  REQUIRE(machine.engine().begin_on_reserve());
+  REQUIRE(machine.engine().erase(key));
+  REQUIRE(machine.engine().commit());
+
+  machine.mount().capacity = UINT64_MAX;
+  for (int start = 0; start < 2; ++start) {
+    const std::uint64_t position = mark(machine);
+    const bool is_erased = erase(machine, position).erased_through >= position;
+    CHECK(is_erased == file_with_deleted(machine.mount().files()).empty());
+    machine.close();
+    REQUIRE(machine.open());
+    REQUIRE(machine.boot());
   }
 }
 

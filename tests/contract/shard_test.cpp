@@ -385,7 +385,8 @@ FOR_EACH_DISK("a damaged row fails whoever needs it and nobody else") {
 
   const auto read = store.shard().read(Get{here, named("bad")});
   CHECK(code_of(read) == ErrorCode::unavailable);
-  CHECK(read.error().message.find("bad") != std::string::npos);
+  CHECK(read.error().message.contains(fmt::format("{:016x}", named("bad").token.value)));
+  CHECK_FALSE(read.error().message.contains("bad "));
   CHECK(code_of(store.run(store.put_command("bad", "w"))) == ErrorCode::unavailable);
   CHECK(code_of(store.shard().read(whole_partition())) == ErrorCode::unavailable);
   CHECK_FALSE(store.shard().poisoned());

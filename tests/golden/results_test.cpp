@@ -395,6 +395,10 @@ void record_administration(Recorder& record) {
   record("link.promote/full", port::PromoteReply{true, true, {"warning"}}, as<api::Promoted>);
   record("repair.now/bare", port::RepairNowReply{3}, as<std::uint32_t, results::RepairBegun>);
   record("cluster.reclaim/bare", gateway::Done{3}, as<std::uint64_t, results::Reclaimed>);
+  record("cluster.erase/bare", port::RepairNowReply{3, 1'700'000'000'000}, as<std::uint64_t, results::ErasureOrdered>);
+  record("cluster.erasure/bare", port::StatusReply{}, as<api::Erasure>);
+  record("cluster.erasure/full", port::StatusReply{.erasure = {1000, 2000, true, 3, 4, {{NodeId{5}, "down", "text"}}}},
+         as<api::Erasure>);
   record("bucket.set/bare", port::PolicyReply{}, as<api::PolicyReport>);
   record("bucket.set/full", port::PolicyReply{{3}, true, {"ann"}}, as<api::PolicyReport>);
   record("link.resume/warned", port::PolicyReply{{3}, true, {}, {"warning"}}, as<api::PolicyReport>);

@@ -14,7 +14,7 @@ releases = {
               'live': ['rolling_upgrade', 'crossings', 'crossings_of_four_nodes', 'fork', 'items', 'kvcli', 'listing', 'logins']},
   '4ca82b0': {'files': ['collections', 'data', 'features', 'sites'],
               'live': ['rolling_upgrade', 'crossings', 'crossings_of_four_nodes', 'fork', 'kvcli', 'links', 'listing', 'logins',
-                       'ageing']},
+                       'ageing', 'erasure']},
 }
 latest = '4ca82b0'
 crossings = {'crossings': ['upgrade'], 'crossings_of_four_nodes': ['upgrade', '--nodes', '4']}

@@ -446,6 +446,9 @@ class OpenApi(secured.SecuredTest):
         self.tries(node, 200, "POST", "/v1/cluster/plan", {"join": [third.name]})
         self.tries(node, 200, "POST", "/v1/repair/now", {})
         self.tries(node, 200, "POST", "/v1/cluster/reclaim", {})
+        self.tries(node, 200, "POST", "/v1/cluster/erase", {})
+        for verb in ("GET", "HEAD"):
+            self.tries(node, 200, verb, "/v1/cluster/erasure")
         # As slowly as this comes to the third node, there is time to change one's mind.
         for number in range(8):
             self.ask(node, "PUT", f"/v1/kv/large{number}", bytes(1_000_000))

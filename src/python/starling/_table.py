@@ -149,6 +149,8 @@ METHODS = {
     "repair.status": Method("reads", "node"),
     "repair.now": Method("idempotent", "node", partition="number"),
     "cluster.reclaim": Method("idempotent", "member"),
+    "cluster.erase": Method("idempotent", "member"),
+    "cluster.erasure": Method("reads", "member"),
     "cluster.finish_upgrade": Method("once", "cluster", timeout_ms="duration"),
     "bucket.list": Method("reads", "cluster", defaults_only="flag", timeout_ms="duration"),
     "bucket.set": Method("once", "cluster", conflicts="choice", ttl_ms="ttl", r="level_or_default",

@@ -14,7 +14,8 @@ void erase_old_copies(const std::filesystem::path& directory, const storage::Era
   namespace fs = std::filesystem;
   const auto fail_with = [&](std::string obstacle) { answer = {.done = true, .obstacle = std::move(obstacle)}; };
   const auto is_named = [](const std::string& name, const char* suffix) {
-    return name.starts_with(std::string("starling.db") + suffix) || name.starts_with(std::string("starling.log") + suffix);
+    return name.starts_with(std::string("starling.db") + suffix) ||
+           name.starts_with(std::string("starling.log") + suffix);
   };
   std::error_code failed;
   std::vector<fs::path> copies;

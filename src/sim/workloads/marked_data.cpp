@@ -58,7 +58,8 @@ void MarkedData::put_large(const ring::Key& key, const Bytes& value) {
   put.streamed = value.size();
   Host& host = world_.host(any_host());
   host.gateway()->chunk_bytes = host.gateway()->inline_bytes_max = small_chunk_bytes;
-  call(host, std::move(put), [is_done](const auto&) { *is_done = true; }, value);
+  call(
+      host, std::move(put), [is_done](const auto&) { *is_done = true; }, value);
   world_.run_until([&] { return *is_done; }, 1min);
 }
 
@@ -74,6 +75,7 @@ void MarkedData::run_redis(const std::vector<Bytes>& commands) {
 }
 
 void MarkedData::write_some(std::vector<port::ClientRequest>& removals) {
+  using Kind = wire::AtomicOperation::Kind;
   const auto plain = [&](const Bytes& name) { return ring::Key::make(marked_bucket, name).value(); };
   const auto atomic = [&](const Bytes& name) { return ring::Key::make_atomic(marked_bucket, name).value(); };
   const Bytes padding(random_.below(3000), '.');
@@ -91,11 +93,11 @@ void MarkedData::write_some(std::vector<port::ClientRequest>& removals) {
   overwrite_concurrently(plain("raced " + name));
 
   const ring::Key removed = atomic(mark("atomic key"));
-  ask(port::AtomicRequest{removed, {.kind = wire::AtomicOperation::Kind::put, .value = mark("atomic value")}});
-  removals.push_back(port::AtomicRequest{removed, {.kind = wire::AtomicOperation::Kind::remove}});
-  ask(port::AtomicRequest{atomic(mark("lease")), {.kind = wire::AtomicOperation::Kind::put, .value = mark("holder"), .ttl_ms = 1000}});
-  ask(port::AtomicRequest{atomic(name), {.kind = wire::AtomicOperation::Kind::put, .value = mark("atomic overwritten")}});
-  removals.push_back(port::AtomicRequest{atomic(name), {.kind = wire::AtomicOperation::Kind::put, .value = kept_[atomic(name)] = name}});
+  ask(port::AtomicRequest{removed, {.kind = Kind::put, .value = mark("atomic value")}});
+  removals.push_back(port::AtomicRequest{removed, {.kind = Kind::remove}});
+  ask(port::AtomicRequest{atomic(mark("lease")), {.kind = Kind::put, .value = mark("holder"), .ttl_ms = 1000}});
+  ask(port::AtomicRequest{atomic(name), {.kind = Kind::put, .value = mark("atomic overwritten")}});
+  removals.push_back(port::AtomicRequest{atomic(name), {.kind = Kind::put, .value = kept_[atomic(name)] = name}});
 
   const std::uint64_t number = ++marks_;
   run_redis({fmt::format("DEL marked{}", number), fmt::format("RPUSH marked{} \"{}\" kept", number, mark("element")),
@@ -140,7 +142,8 @@ std::string MarkedData::find_removed() const {
       const BytesView bytes = files->file(id).bytes();
       std::size_t at = bytes.find("<gone ");
       for (const Bytes& loser : losers_) at = std::min(at, bytes.find(loser));
-      if (at != BytesView::npos) return fmt::format("{} of host {} has {}", name, host, printable(bytes.substr(at, 32)));
+      if (at != BytesView::npos)
+        return fmt::format("{} of host {} has {}", name, host, printable(bytes.substr(at, 32)));
     }
   }
   return {};

@@ -29,9 +29,8 @@ struct CarryOut {
   void operator()(port::AnswerClient&& effect) {
     auto asked = host.asked_.extract(effect.token);
     ensure(!asked.empty(), "a client is answered twice, or one who did not ask");
-    host.agenda_.after(50us, [answered = std::move(asked.mapped().answered), reply = std::move(effect.reply)]() mutable {
-      answered(std::move(reply));
-    });
+    host.agenda_.after(50us, [answered = std::move(asked.mapped().answered),
+                              reply = std::move(effect.reply)]() mutable { answered(std::move(reply)); });
   }
   void operator()(port::SiteCall&& effect) {
     auto answered = [&caller = host, life = host.life_, ticket = effect.ticket](Result<Bytes> payload) {
@@ -46,7 +45,8 @@ struct CarryOut {
       const Sweep sweep{node.clock_.wall(), effect.urgent ? Sweep::Mode::urgent : Sweep::Mode::scheduled};
       call(node, {&gateway::method_named("uploads.sweep"), {}, sweep}, [&node, life, effect](auto results) {
         const auto* done = results ? std::get_if<gateway::Done>(&results->outcome) : nullptr;
-        if (life == node.life_) node.receive(port::ChunksSwept{effect.ticket, done ? done->uploads_left : std::nullopt});
+        if (life == node.life_)
+          node.receive(port::ChunksSwept{effect.ticket, done ? done->uploads_left : std::nullopt});
       });
     });
   }
@@ -224,8 +224,10 @@ void Host::step_recorded(std::span<port::Event> events) {
   node_->step(events, clock_.now(), out);
   loop_units_ += events.size();
   for (const auto& effect : out.effects()) {
-    if (const auto* send = std::get_if<port::SendMessage>(&effect)) loop_units_ += 4 + flow::work_of(send->message) / 1024;
-    if (const auto* answer = std::get_if<port::AnswerClient>(&effect)) loop_units_ += flow::cost_of(answer->reply) / 1024;
+    if (const auto* send = std::get_if<port::SendMessage>(&effect))
+      loop_units_ += 4 + flow::work_of(send->message) / 1024;
+    if (const auto* answer = std::get_if<port::AnswerClient>(&effect))
+      loop_units_ += flow::cost_of(answer->reply) / 1024;
     if (std::holds_alternative<port::Store>(effect)) loop_units_ += 4;
   }
   carry_out(out);

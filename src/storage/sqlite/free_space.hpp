@@ -24,6 +24,7 @@ class FreeSpace {
   Result<> use_reserve();
   /// Returns whether the current transaction may use the reserve.
   bool on_reserve() const { return on_reserve_; }
+  std::uint64_t reserve_bytes() const { return unit_; }
   /// Reserves the space to checkpoint the current transaction. Call it before the commit.
   Result<> cover_growth();
   /// Records that a transaction failed with `disk_full`.

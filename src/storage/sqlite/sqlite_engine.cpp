@@ -33,19 +33,37 @@ struct SqliteEngine::State {
   ItemTable items;
   Statement begin, commit, load_records, load_records_backwards, save_record, erase_record;
   std::uint64_t commits{};
-  bool is_zeroed{};  ///< see zeroed_mark.hpp
+  bool is_zeroed{};               ///< see zeroed_mark.hpp
+  std::uint64_t zeroing_left{};  ///< bytes that the present transaction may still zero, if it is on the reserve
   std::optional<Wal> log;
   std::optional<FreeSpace> space;
   std::optional<BucketTable> buckets;
   /// The row that was read last, unless anything has changed since. A write usually replaces it next.
   ring::Key read_key;
   std::optional<RowTotals> read_totals;
+  std::size_t read_bytes{};
 
   Result<bool> get(const ring::Key& key, Bytes& row) {
     auto found = rows.get(database, key, row);
     read_key = key;
+    read_bytes = row.size();
     read_totals = found && *found ? std::optional(RowTotals::of(key.bytes, row)) : std::nullopt;
     return found;
+  }
+
+  /// Zeroing a row takes its size in the WAL. If the reserve cannot hold that, freeing space comes first, and the file
+  /// needs a rewrite before it can be erased.
+  Result<> note_freeing(std::uint64_t bytes) {
+    if (!space->on_reserve()) return {};
+    zeroing_left -= std::min(zeroing_left, bytes);
+    if (zeroing_left > 0) return {};
+    is_zeroed = false;
+    return clear_zeroed_mark(database).and_then([&] { return database.execute("PRAGMA secure_delete = FAST"); });
+  }
+
+  Result<> begin_zeroing() {
+    const auto zeroes = is_zeroed ? Result<>{} : database.execute("PRAGMA secure_delete = ON");
+    return zeroes ? begin.run(database) : zeroes;
   }
 
   /// Tells the bucket index and the name index of a new row.
@@ -62,7 +80,7 @@ struct SqliteEngine::State {
       if (auto found = get(key, row); !found) return std::unexpected(std::move(found.error()));
     if (const auto before = std::exchange(read_totals, std::nullopt))
       buckets->change(key.token, key.bytes, *before, after);
-    return {};
+    return note_freeing(read_bytes);
   }
 };
 
@@ -108,12 +126,13 @@ SqliteEngine::~SqliteEngine() { rollback(); }
 
 Result<> SqliteEngine::begin() {
   auto may = state_->space->may_grow();
-  return may ? state_->begin.run(state_->database) : may;
+  return may ? state_->begin_zeroing() : may;
 }
 
 Result<> SqliteEngine::begin_on_reserve() {
+  state_->zeroing_left = state_->space->reserve_bytes() / 2;
   auto may = state_->space->use_reserve();
-  return may ? state_->begin.run(state_->database) : may;
+  return may ? state_->begin_zeroing() : may;
 }
 
 Result<> SqliteEngine::commit() {
@@ -182,11 +201,14 @@ Result<> SqliteEngine::erase(const ring::Key& key) {
 Result<> SqliteEngine::erase_range(Token first, Token last) {
   state_->read_totals.reset();
   std::vector<Bytes> items;
+  std::uint64_t bytes = 0;
   auto noted = scan({.bytes = {}, .token = first}, last, [&](Token token, BytesView key, BytesView row) {
     state_->buckets->change(token, key, RowTotals::of(key, row), {});
     if (ring::is_item(ring::classify(key))) items.emplace_back(key);
+    bytes += row.size();
     return Visit::go_on;
   });
+  if (noted) noted = state_->note_freeing(bytes);
   for (const Bytes& key : items)
     if (noted) noted = state_->items.erase(state_->database, key);
   return noted ? state_->rows.erase_range(state_->database, first, last) : noted;
@@ -241,7 +263,13 @@ Result<bool> SqliteEngine::get_payload(const Hint& hint, Bytes& payload) {
   return state_->hints.get_payload(state_->database, hint, payload);
 }
 
-Result<bool> SqliteEngine::erase_hint(const Hint& hint) { return state_->hints.erase(state_->database, hint); }
+Result<bool> SqliteEngine::erase_hint(const Hint& hint) {
+  if (Bytes payload; state_->space->on_reserve()) {
+    auto noted = get_payload(hint, payload).and_then([&](bool) { return state_->note_freeing(payload.size()); });
+    if (!noted) return std::unexpected(std::move(noted.error()));
+  }
+  return state_->hints.erase(state_->database, hint);
+}
 
 Result<> SqliteEngine::scan_hints(NodeId target, const ring::Key& after, const HintVisitor& visit) {
   return state_->hints.scan(state_->database, target, after, visit);
@@ -287,11 +315,14 @@ Result<> SqliteEngine::maintain(Pace pace) { return state_->space->maintain(pace
 /// Deleted rows are zeroed at once. They remain in the WAL, in the bucket table, and in the unused part of cached
 /// pages, from where they would return to the WAL.
 Result<EraseFilesAnswer> SqliteEngine::erase_files(const EraseFiles&) {
-  auto done = begin();
-  if (!done && done.error().code == ErrorCode::disk_full) done = begin_on_reserve();
-  if (done) done = state_->buckets->drop_history();
-  if (done) done = commit();
-  if (!done) rollback();
+  const auto drop_bucket_history = [this](Result<> done) {
+    if (done) done = state_->buckets->drop_history();
+    if (done) done = commit();
+    if (!done) rollback();
+    return done;
+  };
+  auto done = drop_bucket_history(begin());
+  if (!done && done.error().code == ErrorCode::disk_full) done = drop_bucket_history(begin_on_reserve());
   if (done) done = maintain(Pace::idle);
   if (done) done = state_->database.sync_wal();
   if (!done) return std::unexpected(std::move(done.error()));
@@ -302,7 +333,7 @@ Result<EraseFilesAnswer> SqliteEngine::erase_files(const EraseFiles&) {
   if (stats().file_bytes >= zeroed_file_bytes_max)
     answer.obstacle = "has an SQLite file too large to erase; stop it, and run 'kvnode --convert-storage log'";
   else if (!state_->is_zeroed)
-    answer.obstacle = "has the SQLite file of an older release; restart it with free space for a copy of that file";
+    answer.obstacle = "must copy its SQLite file to erase it; restart it with enough free space for that";
   else
     answer.erased_through = file_position();
   return answer;

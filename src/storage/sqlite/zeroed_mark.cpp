@@ -21,4 +21,9 @@ Result<> set_zeroed_mark(Database& database) {
                           select_identity());
 }
 
+Result<> clear_zeroed_mark(Database& database) {
+  return database.integer("SELECT count(*) FROM zeroed").value_or(0) > 0 ? database.execute("DELETE FROM zeroed")
+                                                                         : Result<>{};
+}
+
 }  // namespace starling::storage

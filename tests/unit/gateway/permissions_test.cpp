@@ -35,12 +35,12 @@ std::map<std::string, Names> expected_callers() {
       {"backup.summary backup.read_ranges backup.finished backup.delete backup.atomic_get backup.atomic_delete",
        "backup"},
       {"cluster.members cluster.status node.stats repair.status uploads.list node.metrics", "monitor"},
-      {"cluster.can_stop link.wait", "monitor"},
+      {"cluster.can_stop cluster.erasure link.wait", "monitor"},
       {"link.call", "yonder"},
       {"link.add link.set link.suspend link.resume link.remove link.verify link.promote feed.add feed.remove", ""},
       {"cluster.relabel cluster.regroup cluster.recover cluster.replicas cluster.reconcile", ""},
       {"cluster.init cluster.join cluster.leave cluster.remove cluster.replace cluster.abort cluster.plan", ""},
-      {"cluster.finish_upgrade cluster.reclaim repair.now uploads.abort uploads.sweep bucket.set", ""},
+      {"cluster.finish_upgrade cluster.reclaim cluster.erase repair.now uploads.abort uploads.sweep bucket.set", ""},
       {"user.add user.grant user.revoke user.rotate user.remove backup.raise_versions", ""}};
   std::map<std::string, Names> callers;
   for (const auto& [names, users] : rows)

@@ -113,9 +113,9 @@ void add_reclaim_command(const Builder& build) {
 }
 
 void print_erasure(const api::Erasure& erasure) {
-  print_line(erasure.erased_ms ? fmt::format("Data that was deleted before {} is erased from the disks.",
-                                             utc(*erasure.erased_ms))
-                               : "No erasure of deleted data has been completed yet.");
+  print_line(erasure.erased_ms
+                 ? fmt::format("Data that was deleted before {} is erased from the disks.", utc(*erasure.erased_ms))
+                 : "No erasure of deleted data has been completed yet.");
   if (!erasure.delays.empty()) print_line(fmt::format("Erasure: {}.", erasure.delays.front().text));
 }
 

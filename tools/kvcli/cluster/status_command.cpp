@@ -132,8 +132,8 @@ void print_collections(const api::Status& status) {
   if (status.collections.empty()) return;
   Table table({"LARGEST COLLECTIONS", "BUCKET", "ITEMS", "SIZE"});
   for (const auto& [bucket, name, items, bytes] : status.collections)
-    table.add({name.value_or("(no read permission)"), bucket.empty() ? "''" : bucket,
-               fmt::format("about {}", items), "about " + bytes_in_words(bytes)});
+    table.add({name.value_or("(no read permission)"), bucket.empty() ? "''" : bucket, fmt::format("about {}", items),
+               "about " + bytes_in_words(bytes)});
   print_line("");
   table.print();
 }
