@@ -7,7 +7,9 @@
 namespace starling::storage {
 namespace {
 
-std::string select_identity() { return fmt::format("SELECT bytes FROM records WHERE name = '{}'", identity_record); }
+std::string select_identity() {
+  return fmt::format("SELECT bytes FROM records WHERE name = CAST('{}' AS BLOB)", identity_record);
+}
 
 }  // namespace
 
