@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <fstream>
@@ -72,6 +73,12 @@ class Rotation {
          entry.increment(error)) {
       const std::string name = entry->path().filename();
       if (!entry->is_directory(ignored) || entry->path() == unfinished_) continue;
+      if (is_scheduled_name(name) && access(entry->path().c_str(), R_OK | W_OK | X_OK) != 0) {
+        environment_.observer.note(entry->path().string() +
+                                   " belongs to another user, so it is not counted or deleted");
+        pinned.insert(name.substr(0, name.find('+')));
+        continue;
+      }
       auto manifest = load_metadata(entry->path());
       const bool is_scheduled = is_scheduled_name(name) && !entry->is_symlink(ignored);
       if (!is_scheduled || (manifest && manifest->cluster != cluster_)) {
@@ -88,6 +95,7 @@ class Rotation {
       sequence_ = std::max(sequence_, backup.sequence);
     }
     if (error) return local_error(fmt::format("{} cannot be read: {}", options_.directory.string(), error.message()));
+    place_unnumbered(backups_, format_utc(std::time(nullptr)));
     for (ScheduledBackup& backup : backups_) {
       backup.pinned = pinned.contains(backup.name);
       // The place of a chain without any manifest is unknown, so it counts as the newest when it is found.
@@ -100,6 +108,7 @@ class Rotation {
     backup.base = base_of(path_of(backup.name), manifest);
     backup.sequence = manifest.sequence;
     backup.begun = manifest.begun;
+    backup.incomplete = manifest.may_lack_writes();
     is_encrypted_[backup.name] = manifest.encrypted();
   }
 
@@ -166,6 +175,8 @@ class Rotation {
             fmt::format("{} stays, because a backup outside the schedule builds on it", path_of(chain.name).string()));
       else if (const auto removed = remove_chain(chain); !removed)
         environment_.observer.skipped(removed.error());
+      else
+        environment_.observer.note("deleted the chain of " + path_of(chain.name).string());
     }
   }
 

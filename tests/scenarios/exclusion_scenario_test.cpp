@@ -123,16 +123,18 @@ TEST_CASE("two of five replicas are excluded, and return together") {
   check_nothing_is_back(scene);
 }
 
-TEST_CASE("the fallback copy of a sloppy write outlasts an exclusion, until it expires") {
+TEST_CASE("the fallback copy of a sloppy write goes to the other replicas once its target is excluded") {
   ExclusionScene scene(4, {.partitions = 4});  // a fallback must own some partition
   scene.key = plain_key(0);
   scene.world.retire(scene.absent);
   scene.world.run_for(15s);
-  scene.write(scene.a, {.value = "v", .w = all_replicas, .sloppy = true, .ttl_ms = 60'000});
-  scene.reclaim();
-  CHECK(scene.entries(scene.others[0]) == 1);
+  scene.write(scene.a, {.value = "v", .w = all_replicas, .sloppy = true});
   scene.world.run_for(90s);
+  CHECK(scene.entries(scene.others[0]) == 1);
+  scene.reclaim();
+  scene.world.run_for(30s);
   CHECK(scene.entries(scene.others[0]) == 0);
+  for (const HostIndex replica : {scene.a, scene.b}) CHECK(scene.entries(replica) == 1);
 }
 
 TEST_CASE("a member that gains a partition after its exclusion keeps a proposal that one replica has missed") {

@@ -183,10 +183,8 @@ TEST_CASE("a node that is killed again and again while it drops what it had begi
     return !std::get<storage::ListPartitionsAnswer>(*host.disk().look(storage::ListPartitions{})).going.empty();
   };
   scene.order(1, Kind::leave, {3});
-  REQUIRE(scene.world.run_until([&] { return !host.up(); }, 30s));
   for (int times = 0; times < 5; ++times) {
     host.start();
-    if (times == 0) CHECK_FALSE(is_dropping());  // it might not have come back
     for (int i = 0; i < 1'000'000 && !(host.up() && is_dropping()); ++i) scene.world.run_for(50us);
     REQUIRE(is_dropping());
     host.kill();

@@ -39,6 +39,20 @@ class Rotation(secured.SecuredTest):
     def kept(self):
         return {path for path in self.backups.glob("backup-*") if path.is_dir()}
 
+    @unittest.skipUnless(os.geteuid() == 0, "it changes the user")
+    def test_a_run_as_root_does_not_stop_the_usual_user(self):
+        as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+        if any(subprocess.run([*as_nobody, "test", "-x", path]).returncode for path in (SCRIPT, secured.KVCLI)):
+            self.skipTest("other users cannot reach the programs")
+        self.root.chmod(0o755)
+        self.backups.chmod(0o777)
+        self.night(1, wrapper=as_nobody)
+        of_root = self.night(2)
+        for _ in range(3):
+            newest = self.night(1, wrapper=as_nobody)
+            self.assertIn("another user", self.said)
+            self.assertEqual(self.kept(), {of_root, newest})
+
     @unittest.skipUnless(FAKETIME, "libfaketime is missing")
     def test_one_run_with_a_wrong_clock_changes_no_order(self):
         for increments in 0, 1:

@@ -36,6 +36,16 @@ std::string scheduled_name(std::string_view chain, std::int64_t time_ms) {
                      time_ms % 1000);
 }
 
+void place_unnumbered(std::vector<ScheduledBackup>& backups, std::string_view now) {
+  const std::vector<ScheduledBackup> before = backups;
+  for (ScheduledBackup& backup : backups) {
+    if (backup.sequence != 0 || backup.begun > now) continue;
+    for (const ScheduledBackup& other : before)
+      if (!other.begun.empty() && other.begun < backup.begun)
+        backup.sequence = std::max(backup.sequence, other.sequence);
+  }
+}
+
 std::vector<ScheduledChain> group_chains(std::vector<ScheduledBackup> backups) {
   std::map<std::string, std::string> bases;
   for (const ScheduledBackup& backup : backups) bases[backup.name] = backup.base;
@@ -54,6 +64,7 @@ std::vector<ScheduledChain> group_chains(std::vector<ScheduledBackup> backups) {
     sequence = std::max(sequence, backup.sequence);
     if (begun.empty()) begun = backup.begun;
     chain.name = root;
+    chain.incomplete = backup.incomplete && (chain.backups.empty() || chain.incomplete);
     chain.backups.push_back(backup.name);
     chain.damaged |= backup.damaged;
     chain.pinned |= backup.pinned;
@@ -68,7 +79,11 @@ std::vector<ScheduledChain> surplus_chains(const std::vector<ScheduledChain>& ch
   ensure(keep > 0, "one undamaged chain always stays");
   auto older = chains.begin();
   for (; older != chains.end() && keep > 0; ++older) keep -= older->damaged ? 0 : 1;
-  return {chains.rbegin(), std::make_reverse_iterator(older)};
+  const auto complete = std::ranges::find_if(chains, [](const auto& one) { return !one.damaged && !one.incomplete; });
+  std::vector<ScheduledChain> surplus;
+  for (auto chain = chains.end(); chain != older;)
+    if (--chain != complete) surplus.push_back(*chain);
+  return surplus;
 }
 
 }  // namespace starling::backup

@@ -33,6 +33,23 @@ TEST_CASE("chains are ordered by sequence, whatever their names and times") {
   CHECK(surplus({}, 1).empty());
 }
 
+TEST_CASE("backups that an earlier release has taken after a downgrade are the newest") {
+  std::vector<ScheduledBackup> backups{{.name = "before", .begun = "2025"},
+                                       {.name = "upgraded", .sequence = 1, .begun = "2026"},
+                                       {.name = "downgraded", .begun = "2027"},
+                                       {.name = "wrong clock", .begun = "2099"}};
+  place_unnumbered(backups, "2028");
+  CHECK(surplus(backups, 1) == ChainNames{"before", "wrong clock", "upgraded"});
+}
+
+TEST_CASE("incomplete backups do not displace the last complete one") {
+  CHECK(surplus({{.name = "a", .sequence = 1},
+                 {.name = "b", .sequence = 2},
+                 {.name = "c", .sequence = 3, .incomplete = true},
+                 {.name = "d", .sequence = 4, .incomplete = true}},
+                1) == ChainNames{"a", "c"});
+}
+
 TEST_CASE("backups of earlier releases are older than all others, and ordered by time") {
   CHECK(surplus({{.name = "a", .begun = "2099"}, {.name = "b", .begun = "2026"}, {.name = "c", .sequence = 1}}, 1) ==
         ChainNames{"b", "a"});
