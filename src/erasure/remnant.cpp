@@ -46,7 +46,9 @@ Findings examine_register(const Remnant& remnant, const causal::Object& row, std
   const atomic::Register state = atomic::top_of(row).value_or({});
   const auto add_receipts = [&](const atomic::Receipts::List& list, std::uint64_t window_ms) {
     for (const atomic::Receipt& receipt : list.entries) {
-      if (!atomic::holds_data(receipt.reply)) continue;
+      const bool is_count = receipt.reply.find_first_not_of("-0123456789") == Bytes::npos;
+      const bool is_present_value = is_count && state.value && receipt.version == state.version;
+      if (is_present_value || !atomic::holds_data(receipt.reply)) continue;
       const bool is_misdated = receipt.applied_ms > now_ms + removal_spread_ms;  // a write corrects that
       if (receipt.applied_ms > remnant.found_ms + removal_spread_ms && !is_misdated) continue;
       found.has_receipt = true;

@@ -16,8 +16,12 @@ constexpr Duration disturbance_timeout = 15s;
 constexpr Duration hurried_timeout = 12min;
 /// Longer than a replaced large value stays.
 constexpr Duration usual_timeout = 4h;
-/// Longer than the search takes to remove a value that it can remove.
+/// Longer than it takes to remove a value that can be removed at once.
 constexpr Duration removal_timeout = 2min;
+/// The sweeps of two sites remove a deleted atomic key at most so far apart, unless one is held up.
+constexpr Duration link_pause = 30s;
+
+bool has_links(const Step& step) { return !step.view.ring.policy().sites.links.empty(); }
 
 }  // namespace
 
@@ -43,7 +47,9 @@ bool RowPass::is_stage_over(const Conditions& conditions, const Step& step) {
     case Stage::hints: return conditions.delivered_ms >= stage_began_ms_;
     case Stage::repair:
     case Stage::compare: return has_compared(step);
-    case Stage::rows: return search_->is_done() || planted(Bug::remnants_not_awaited);
+    case Stage::rows:
+    case Stage::rows_again: return search_->is_done() || planted(Bug::remnants_not_awaited);
+    case Stage::link_pause: return !has_links(step) || step.view.now >= stage_began_ + link_pause;
     case Stage::other_data:
       return conditions.own_delivered_ms >= stage_began_ms_ && !conditions.has_former_partitions &&
              step.atomic.oldest_offloaded_data().value_or(step.view.now) > stage_began_;
@@ -57,7 +63,7 @@ void RowPass::enter(Stage stage, const Step& step) {
   stage_began_ = progressed_ = step.view.now;
   stage_began_ms_ = std::max(until_ms_, step.now_ms());
   if (stage == Stage::repair || stage == Stage::compare) repair_.repair_now({}, step.view, step.out);
-  if (stage == Stage::rows) search_.emplace(until_ms_, step);
+  if (stage == Stage::rows || (stage == Stage::rows_again && has_links(step))) search_.emplace(until_ms_, step);
 }
 
 bool RowPass::has_compared(const Step& step) const {
@@ -85,9 +91,10 @@ void RowPass::on_stored(port::Ticket ticket, const Result<storage::Answer>& answ
 }
 
 bool RowPass::is_blocked(const Step& step) const {
-  const Instant progressed = stage_ == Stage::rows ? search_->progressed() : progressed_;
+  const Instant progressed = is_searching() ? search_->progressed() : progressed_;
+  const Duration hurried = stage_ == Stage::chunks ? removal_timeout : hurried_timeout;
   return step.view.now >= undisturbed_ + disturbance_timeout ||
-         (!sweeping_ && step.view.now >= progressed + (step.hurries ? hurried_timeout : usual_timeout));
+         (!sweeping_ && step.view.now >= progressed + (step.hurries ? hurried : usual_timeout));
 }
 
 bool RowPass::is_stalled(const Step& step) const {
@@ -107,7 +114,9 @@ Delay RowPass::delay(const Conditions& conditions) const {
     case Stage::hints: return {"hints", "waits for all members to deliver their hints, and for their clocks to agree"};
     case Stage::repair:
     case Stage::compare: return {"repair", "waits for anti-entropy"};
-    case Stage::rows: break;
+    case Stage::link_pause: return {"rows", "waits for the last deletes from other sites"};
+    case Stage::rows:
+    case Stage::rows_again: break;
     case Stage::other_data:
     case Stage::done:
       if (conditions.has_former_partitions) return {"ring_change", "keeps partitions that it has handed over"};

@@ -52,6 +52,8 @@ class RowPass {
     repair,      ///< anti-entropy ends the comparisons that may have begun earlier
     compare,     ///< and then brings what this node lacks
     rows,        ///< see RowSearch
+    link_pause,  ///< another site removes its rows of deleted atomic keys, which makes links copy the names once more
+    rows_again,
     other_data,  ///< the hints, offloaded receipts and former partitions that this node has by then go
     done,
   };
@@ -59,6 +61,7 @@ class RowPass {
   bool is_stage_over(const Conditions& conditions, const Step& step);
   void enter(Stage stage, const Step& step);
   bool has_compared(const Step& step) const;
+  bool is_searching() const { return stage_ == Stage::rows || stage_ == Stage::rows_again; }
   bool is_blocked(const Step& step) const;
 
   std::uint64_t until_ms_;

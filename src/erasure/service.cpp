@@ -24,6 +24,7 @@ Service::Service(Parts parts, const storage::BootRecord& boot, const Duration& w
       within_(within),
       tickets_(tickets),
       started_(now),
+      is_new_(boot.fresh),
       schedule_(Schedule::decode(boot.record(Schedule::record_name))) {
   if (!boot.damage.empty()) schedule_.doubt_marks();
   rows_ms_ = schedule_.last().rows_ms;
@@ -136,10 +137,14 @@ std::uint64_t Service::wanted_ms(std::uint64_t now_ms) const {
 
 void Service::poll_rows(const Conditions& conditions, const Step& step) {
   const std::uint64_t wanted_ms = this->wanted_ms(step.now_ms());
-  const bool is_outdated = pass_ && (pass_->until_ms() < schedule_.ordered_ms ||
-                                     (pass_->until_ms() < wanted_ms && pass_->is_stalled(step) && !has_open_order()));
-  if (pass_ ? is_outdated : rows_ms_ < wanted_ms)
+  // A pass for an order is not given up for the next order, or a series of them would never erase anything.
+  const bool gives_way =
+      pass_ && (pass_->until_ms() < schedule_.ordered_ms ? !is_pass_ordered_ || pass_->is_stalled(step)
+                                                         : !has_open_order() && pass_->is_stalled(step));
+  if (pass_ ? gives_way && pass_->until_ms() < wanted_ms : rows_ms_ < wanted_ms) {
     pass_.emplace(std::max(schedule_.ordered_ms, step.now_ms()), parts_.repair, step.view.now);
+    is_pass_ordered_ = has_open_order();
+  }
   if (!pass_) return;
   if (step.hurries && !pass_->is_stalled(step)) {
     parts_.early_repair.hurry(step.view.now);
@@ -182,8 +187,9 @@ void Service::poll_files(const Step& step) {
       (last.rows_ms < ordered_ms && rows_ms >= ordered_ms) || (has_open_order() && have_all_done_what_they_can(step));
   const bool is_due = rows_ms > last.rows_ms || step.now_ms() >= last.taken_ms + period_ms() ||
                       schedule_.due(step.now_ms(), within_ms()) != 0;
-  if (serves_order || (is_due && step.view.now >= next_rewrite_))
-    rewrite_ = {rows_ms, serves_order ? ordered_ms : 0, serves_order, step.store(storage::MarkFiles{})};
+  const bool is_urgent = serves_order || (has_open_order() && rows_ms > last.rows_ms);
+  if (is_urgent || (is_due && step.view.now >= next_rewrite_))
+    rewrite_ = {rows_ms, serves_order ? ordered_ms : 0, is_urgent, step.store(storage::MarkFiles{})};
 }
 
 void Service::on_timer(port::Ticket ticket, const port::View& view, port::Outbox& out) {
@@ -233,12 +239,12 @@ std::uint64_t Service::cluster_files_ms(const port::View& view) const {
   std::uint64_t lowest_ms = UINT64_MAX;
   for (const ring::Member& member : view.ring.members()) {
     const auto found = reports_.find(member.id);
-    const std::uint64_t files_ms = member.id == parts_.roster.self ? schedule_.files_ms
+    const std::uint64_t files_ms = member.id == parts_.roster.self ? own_files_ms()
                                    : found != reports_.end()       ? found->second.files_ms
                                                                    : 0;
     lowest_ms = std::min(lowest_ms, files_ms != 0 ? files_ms : known_ms);
   }
-  return lowest_ms;
+  return lowest_ms == never_ms ? 0 : lowest_ms;
 }
 
 void Service::publish(const Conditions& conditions, const Step& step) {
@@ -255,7 +261,7 @@ void Service::publish(const Conditions& conditions, const Step& step) {
   own_ = {.ordered_ms = schedule_.ordered_ms,
           .delivered_ms = delivered_ms_,
           .rows_ms = rows_ms_,
-          .files_ms = schedule_.files_ms,
+          .files_ms = own_files_ms(),
           .cluster_ms = schedule_.cluster_ms,
           .tried_ms = schedule_.tried_ms,
           .stalled = pass_ && pass_->is_stalled(step),

@@ -51,6 +51,9 @@ class Service {
   port::Erasure status(const port::View& view) const;
 
  private:
+  /// Reported by a node that has never erased, and whose files may be older than the cluster's last erasure.
+  static constexpr std::uint64_t never_ms = 1;
+
   /// A member's last report. Its times stay true while the member is away.
   struct Report : wire::ErasureReport {
     Epoch epoch;
@@ -76,6 +79,7 @@ class Service {
   std::uint64_t lowest(std::uint64_t wire::ErasureReport::*time, std::uint64_t own, const port::View& view) const;
   /// Returns the time that a pass has to reach: that of the last order, or the start of the period.
   std::uint64_t wanted_ms(std::uint64_t now_ms) const;
+  std::uint64_t own_files_ms() const { return std::max(schedule_.files_ms, is_new_ ? 0 : never_ms); }
   std::uint64_t cluster_files_ms(const port::View& view) const;
   bool have_all_done_what_they_can(const Step& step) const;
 
@@ -90,10 +94,12 @@ class Service {
   const Duration& within_;
   port::Tickets& tickets_;
   Instant started_;
+  bool is_new_;  ///< the data directory was empty at the start
   Schedule schedule_;
   std::uint64_t delivered_ms_{};
   std::uint64_t rows_ms_{};
   std::optional<RowPass> pass_;
+  bool is_pass_ordered_{};
   std::optional<Rewrite> rewrite_;
   std::string obstacle_;  ///< of the last rewrite
   Instant next_rewrite_;

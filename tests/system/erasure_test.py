@@ -1,8 +1,10 @@
 """Deleted values and key names leave every file of every node: on command, and within the bound without one."""
 
 import concurrent.futures
+import itertools
 import json
 import re
+import shutil
 import subprocess
 import time
 import urllib.request
@@ -96,6 +98,7 @@ class Data:
             redis("HDEL", f"hash{i % 20}", mark("field", i))
         for i in range(2):
             self.cli.text("delete", mark("large-key", i))
+        call("kv.upload_abort", call("kv.upload_begin", "aborted")[b"upload"])
         self.cli.text("bucket", "clear", mark("bucket", 0), "--yes")
 
     def check_kept(self):
@@ -170,10 +173,54 @@ class Erasure(harness.SystemTest):
         self.assertEqual(kinds_in_files(nodes[-1:]), {})
         self.assertEqual(len(Cli(nodes[0]).text("list").split()), 100)
 
+    def after_a_snapshot_returns(self, nodes):
+        cli, last = Cli(nodes[0]), nodes[-1]
+        nodes[0].call("kv.put", "key", mark("value", 0), {"w": "all"})
+        last.stop()
+        shutil.copytree(last.data, last.directory / "snapshot")
+        last.start("ready:").call("kv.put", "key", b"new", {"replace": True})
+        self.assertEqual(erase(cli).returncode, 0)
+        last.stop()
+        shutil.rmtree(last.data)
+        shutil.copytree(last.directory / "snapshot", last.data)
+        harness.start_restored(last)
+
+        def erased_ms():
+            return json.loads(cli.run("-f", "json", "status").stdout)["erasure"]["erased_ms"]
+
+        self.wait_until(lambda: erased_ms() is None, every=0.05)
+        self.wait_until(erased_ms)
+        self.assertEqual(kinds_in_files(nodes), {})
+
+    def with_repeated_orders(self, node):
+        node.call("kv.put", "key", mark("value", 0))
+        node.call("kv.put", "key", b"new", {"replace": True})
+        numbers = itertools.count()
+
+        def order_again():
+            key = f"short-lived {next(numbers)}"
+            node.call("atomic.put", key, b"")
+            node.call("atomic.delete", key)
+            node.call("cluster.erase")
+            return not kinds_in_files([node])
+
+        self.wait_until(order_again, every=5, patience=BOUND_S)
+
+    def at_a_linked_site(self, west, east):
+        Cli(east).text("link", "add", "west", f"127.0.0.1:{west.client[1]}")
+        west.call("atomic.put", mark("atomic-key", 0), mark("atomic", 0))
+        self.wait_until(lambda: "atomic" in kinds_in_files([east]))
+        west.call("atomic.delete", mark("atomic-key", 0))
+        self.wait_until(lambda: not east.call("atomic.scan", {})[b"items"])
+        self.assertEqual((erase(Cli(east)).returncode, kinds_in_files([east])), (0, {}))
+
     def test_erasure(self):
         """The cases run side by side, because each waits minutes for the records of its deletes."""
         cases = {"member down": (self.with_a_member_down, self.cluster()),
                  "leaving": (self.after_leaving, self.cluster(4)),
+                 "snapshot": (self.after_a_snapshot_returns, self.cluster()),
+                 "repeated orders": (self.with_repeated_orders, self.lone_node()),
+                 "linked site": (self.at_a_linked_site, self.lone_node(), self.lone_node()),
                  "conversion": (self.after_a_conversion, self.lone_node())}
         for engine in "log", "sqlite":
             nodes = self.cluster(4, storage__engine=engine, erasure__within=f"{BOUND_S}s")

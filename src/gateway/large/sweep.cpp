@@ -128,7 +128,7 @@ class Sweep final : public Task::State {
   }
 
   void count() {
-    if (!entry_.leased(now_)) unreferenced_.insert(upload_.chance);
+    if (!entry_.leased(now_) && entry_.commit != Entry::no_commit) unreferenced_.insert(upload_.chance);
     if (mode_ == Mode::scheduled || entry_.leased(now_)) return next_upload();
     if (entry_.is_final()) {
       left_.replaced_bytes += entry_.bytes;

@@ -8,6 +8,7 @@ namespace {
 
 std::vector<Violation> ordered_erasure() {
   World world({});
+  world.start_all();
   if (!world.found()) return {{"scenario", "no cluster"}};
   Coverage coverage;
   const auto violation = check_erasure(world, {.is_ordered = true}, false, coverage);

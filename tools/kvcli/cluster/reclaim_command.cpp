@@ -75,7 +75,7 @@ ExitCode erase(Session& session, api::Client& client) {
     print_as<documents::Erase>(is_complete, *erasure);
   } else if (is_complete) {
     print_line(fmt::format("Every member has erased the data that was deleted before {}.", utc(*ordered_ms)));
-    print_line("That does not cover backups, exports, other sites, or the disks of nodes that were removed.");
+    print_line("That does not cover backups, exports, other sites, unfinished uploads, or the disks of removed nodes.");
   } else {
     print_line("The erasure is incomplete. Run this command again when these are resolved:");
     for (const auto& delay : erasure->delays) print_line("  " + delay.text);
