@@ -12,7 +12,9 @@ std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, R
   const auto has_cache = [&](NodeId node) {
     return node == step.self || step.view.peers.supports(node, ring::Feature::receipt_cache);
   };
-  const bool may_offload = !state.retiring && !retired_.in_use() && state.receipts.size() > receipts_kept;
+  // Offloaded receipts stay for another ten minutes, which an erasure would have to wait for.
+  const bool may_offload = !state.retiring && !retired_.in_use() && state.receipts.size() > receipts_kept &&
+                           !std::ranges::contains(instance.batch, Purpose::erasure, &Job::purpose);
   if (may_offload && std::ranges::all_of(instance.round.tally.voters(), has_cache))
     return offloads_.on_proposal(instance.key, state, step.view.time);
   offloads_.cancel(instance.key);

@@ -93,8 +93,9 @@ void RowPass::on_stored(port::Ticket ticket, const Result<storage::Answer>& answ
 bool RowPass::is_blocked(const Step& step) const {
   const Instant progressed = is_searching() ? search_->progressed() : progressed_;
   const Duration hurried = stage_ == Stage::chunks ? removal_timeout : hurried_timeout;
+  const bool awaits_first_sweep = sweeping_ && next_sweep_ == Instant();  // which may take hours
   return step.view.now >= undisturbed_ + disturbance_timeout ||
-         (!sweeping_ && step.view.now >= progressed + (step.hurries ? hurried : usual_timeout));
+         (!awaits_first_sweep && step.view.now >= progressed + (step.hurries ? hurried : usual_timeout));
 }
 
 bool RowPass::is_stalled(const Step& step) const {

@@ -14,8 +14,8 @@ namespace {
 
 constexpr const char* erased_rule = "erased";
 constexpr Duration short_bound = 15min;
-/// A crash makes a node wait for the records of deletes again.
-constexpr Duration time_per_fault = 5min;
+/// After a crash, a node keeps its offloaded receipts for another ten minutes.
+constexpr Duration time_per_fault = 11min;
 
 class ErasureRun {
  public:

@@ -106,8 +106,8 @@ class Data:
         for i in self.numbers:
             assert self.node.call("kv.get", f"kept{i}", {"r": "all"})[b"values"] == [b"plain"]
             assert self.node.call("atomic.get", f"kept{i}")[b"value"] == b"atomic"
-            assert redis("GET", f"string{i}") == b"kept"
-            assert redis("LRANGE", f"list{i % 20}", "0", "-1") == [b"kept"]
+            assert redis("GET", f"string{i}") == b"$ kept"
+            assert redis("LRANGE", f"list{i % 20}", "0", "-1") == [b"$ kept"]
         redis.close()
 
 

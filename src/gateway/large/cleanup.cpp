@@ -54,8 +54,9 @@ void find_extent(Task& task, const UploadId& id, const Entry& entry, const Then<
 }
 
 void close_and_delete(Task& task, const UploadId& id, const Entry& entry, const Bytes& context) {
-  find_extent(task, id, entry, [&task, id, key = entry.key, context](std::uint64_t bytes) {
-    const Entry aborted{key, bytes, Entry::aborted};
+  const std::uint64_t commit = entry.commit == Entry::no_commit ? Entry::no_commit : 0;
+  find_extent(task, id, entry, [&task, id, key = entry.key, commit, context](std::uint64_t bytes) {
+    const Entry aborted{.key = key, .bytes = bytes, .unused = Entry::aborted, .commit = commit};
     const ClosedUpload closed{id, aborted, {encode(aborted)}, majority};
     // The entry comes first. A commit that read it too early has left a sibling, at which delete_below() stops.
     write_entry(task, id, aborted, context, [&task, closed, bytes] {
