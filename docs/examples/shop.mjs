@@ -67,8 +67,10 @@ async function handle(request, response) {
     response.on("close", () => closed.abort());
     response.writeHead(200, { "Content-Type": "text/event-stream" }).flushHeaders();
     const onRestart = () => response.write("event: clear\ndata:\n\n");
-    for await (const { key, value, deleted } of chat.watch({ signal: closed.signal, onRestart }))
-      if (!deleted) response.write(`id: ${key}\ndata: ${JSON.stringify(value)}\n\n`);
+    for await (const change of chat.watch({ signal: closed.signal, onRestart })) {
+      if (change.error) console.error(change.error);
+      else if (!change.deleted) response.write(`id: ${change.key}\ndata: ${JSON.stringify(change.value)}\n\n`);
+    }
     return;
   }
   reply("there is no such route, or a field is missing", 404);

@@ -3,6 +3,7 @@ import { Refused } from "./errors";
 import { inSession, withKey } from "./ids";
 import type { AllOptions, Options } from "./options";
 import { type Call, inlineBytes, type Scope } from "./scope";
+import { type Decoded, withValue } from "./values";
 import { backoff, sleep } from "./waiting";
 import { type AtomicEntry, type AtomicWritten, duration, keyOf, pathOf } from "./wire";
 
@@ -70,14 +71,15 @@ export class AtomicKeys<T> {
   }
 
   /** Yields the present state, and then the state after each change, through any outage. Ends at an abort. */
-  async *watch(key: string, options: Options = {}): AsyncGenerator<State<T>> {
+  async *watch(key: string, options: Options = {}): AsyncGenerator<State<T> & Decoded<T | undefined>> {
     const call = this.scope.call(options);
     let version = Number.MAX_SAFE_INTEGER; // which no key has
     while (!call.signal?.aborted) {
       const entry: AtomicEntry | undefined = await this.scope.poll(call, pathOf("watch", key), { version });
       if (!entry || entry.version === version) continue;
       version = entry.version;
-      yield this.#stateOf(key, entry);
+      const raw = entry.value ? [inlineBytes(entry.value)] : [];
+      yield withValue({ version, ttl: entry.ttl_ms }, raw, () => this.#stateOf(key, entry).value);
     }
   }
 

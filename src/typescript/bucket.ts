@@ -1,16 +1,14 @@
 import { chunksOf, writeAll } from "./batch";
 import { Collection } from "./collection";
 import { Refused } from "./errors";
+import { type Feed, type FeedOptions, feed } from "./feed";
 import { inSession } from "./ids";
 import { Keys, PUT, type PutOptions, readQuery, type Written } from "./keys";
-import { download, type Source } from "./large";
+import { type Download, downloadOf, type Source } from "./large";
 import { Claim, type Work } from "./lock";
 import type { Options } from "./options";
 import { type Call, renewed, Scope } from "./scope";
 import { type Batch, type Entry, keyOf } from "./wire";
-
-/** `body` fetches the bytes as you iterate. */
-export type Download = { size: number; contentType?: string; body: AsyncIterable<Uint8Array> };
 
 /** A namespace of keys, collections and locks. */
 export class Bucket<T = string> extends Keys<T> {
@@ -25,7 +23,8 @@ export class Bucket<T = string> extends Keys<T> {
   async getMany(keys: readonly string[], options: Options<"r"> = {}): Promise<Map<string, T>> {
     const call = this.scope.call(options, "r");
     const values = new Map<string, T>();
-    for await (const item of this.#existing(call, keys)) values.set(item.key, (await this.entryOf(call, item)).value);
+    for await (const item of this.#existing(call, keys))
+      values.set(item.key, this.scope.merged(item.key, (await this.decode(call, item)).values) as T);
     return values;
   }
 
@@ -56,7 +55,12 @@ export class Bucket<T = string> extends Keys<T> {
     const call = this.scope.call(options, "r");
     const [value, sibling] = (await this.fetch(call, key)).values;
     if (sibling) throw new Refused("TOO_MANY_SIBLINGS", `"${key}" has siblings: use read(), or overwrite them`);
-    return value && { size: value.size, contentType: value.content_type, body: download(this.scope, call, value) };
+    return value && downloadOf(this.scope, call, value);
+  }
+
+  /** Yields batches with all keys and items of the bucket, and then their changes, through any outage. */
+  feed<KeysOnly extends boolean = false>(options: FeedOptions<KeysOnly> = {}): Feed<T, KeysOnly> {
+    return feed(new Scope(this.scope.cluster, { bucket: this.scope.place.bucket ?? "" }, this.scope.options), options);
   }
 
   /** Runs `work` under a lock that renews itself, and returns its result. Throws LockLost if the lease ends earlier. */

@@ -1,27 +1,41 @@
 import type { Request } from "./dispatch";
-import { hasCode, InDoubt, Refused } from "./errors";
+import { InDoubt, Refused } from "./errors";
+import { follow, type Progress } from "./follow";
 import { type Entry, Keys } from "./keys";
+import { Mirror } from "./mirror";
 import type { Options } from "./options";
-import { type Call, renewed } from "./scope";
+import { type Call, inlineBytes, renewed } from "./scope";
+import { withValue } from "./values";
 import type * as wire from "./wire";
+import { keyOf } from "./wire";
 
 type Range = "prefix" | "start" | "end" | "r";
-type Changes = { items: wire.Entry[]; position: string };
+type Changes = Progress & { items: wire.Entry[] };
+/** A part of a range. It may be short or empty although more follows. Only the last page has no `cursor`. */
+export type Page<T> = { items: Entry<T>[]; cursor: string | undefined };
 /** The new state of an item. Once you have handled it, a later watch of the range can resume at `position`. */
 export type ItemChange<T> = Changed<T, false> | Changed<undefined, true>;
 type Changed<T, Deleted> = Entry<T> & { deleted: Deleted; position: string };
 
 const RANGE = ["prefix", "start", "end", "r"] as const;
 const WATCH = "/v2/collections/watch";
+const WATCH_ROUND = 10_000;
 const rangeOf = ({ prefix, start, end, r }: Call) => ({ prefix, start, end, r });
 
 /** Items in the order of their keys' bytes. */
 export class Collection<T = string> extends Keys<T> {
   /** Yields the items of a range in order. */
-  async *query(options: Options<Range | "reverse" | "limit"> = {}): AsyncGenerator<Entry<T>> {
-    const call = this.scope.call(options, ...RANGE, "reverse", "limit");
+  async *query(options: Options<Range | "reverse" | "limit" | "cursor"> = {}): AsyncGenerator<Entry<T>> {
+    const call = this.scope.call(options, ...RANGE, "reverse", "limit", "cursor");
     const query = { ...rangeOf(call), reverse: call.reverse };
-    for await (const item of this.scope.list<wire.Entry>(call, "/v2/items", query)) yield this.entryOf(call, item);
+    for await (const item of this.scope.list<wire.Entry>(call, "/v2/items", query)) yield this.#entryOf(item, {});
+  }
+
+  /** Returns up to `limit` items of a range from one request: 100 by default, and at most 1,000. */
+  async page(options: Options<Range | "reverse" | "limit" | "cursor"> = {}): Promise<Page<T>> {
+    const call = this.scope.call(options, ...RANGE, "reverse", "limit", "cursor");
+    const page = await this.scope.page<wire.Entry>(call, "/v2/items", { ...rangeOf(call), reverse: call.reverse });
+    return { items: page.items.map((item) => this.#entryOf(item, {})), cursor: page.after || undefined };
   }
 
   async count(options: Options<Range> = {}): Promise<number> {
@@ -44,25 +58,36 @@ export class Collection<T = string> extends Keys<T> {
   }
 
   /** Yields the present items and then their changes, through any outage. An item may come twice. Ends at an abort. */
-  async *watch(options: Options<Range | "position" | "onRestart"> = {}): AsyncGenerator<ItemChange<T>> {
-    const call = this.scope.call(options, ...RANGE, "position", "onRestart");
-    let position = call.position ?? "";
-    const restart = async (error: unknown): Promise<Changes> => {
-      if (!hasCode(error, ["POSITION_EXPIRED"]) || !call.onRestart) throw error;
-      await call.onRestart();
-      return { items: [], position: "" };
-    };
-    while (!call.signal?.aborted) {
-      // Only a reply's last item has a new position. The first comes alone: without one, its delete could be missed.
-      const query = { ...rangeOf(call), ...(position ? { position } : { limit: 1 }) };
-      const reply = (await this.scope.poll<Changes>(call, WATCH, query).catch(restart)) ?? { items: [], position };
-      for (const item of reply.items) {
-        if (call.signal?.aborted) return;
-        if (item === reply.items.at(-1)) position = reply.position;
-        yield { ...(await this.entryOf(call, item)), deleted: item.values.length === 0, position } as ItemChange<T>;
+  async *watch(options: Options<Range | "position" | "onRestart" | "once"> = {}): AsyncGenerator<ItemChange<T>> {
+    const call = this.scope.call(options, ...RANGE, "position", "onRestart", "once");
+    for await (const { changes } of this.#follow(call)) {
+      for (const change of changes) {
+        if (call.signal?.aborted) break;
+        yield change as ItemChange<T>;
       }
-      position = reply.position;
     }
+  }
+
+  /** Loads a range into a map that stays up to date until you close it, or abort `signal`. */
+  async mirror(options: Options<Range> = {}): Promise<Mirror<T>> {
+    return Mirror.open(this.scope.call(options, ...RANGE), (call) => this.#follow(call));
+  }
+
+  #follow(watch: Call): AsyncGenerator<Progress & { changes: Changed<T, boolean>[] }> {
+    return follow(watch, WATCH_ROUND, async (call, before, timing) => {
+      // Only a reply's last item has a new position. The first comes alone: without one, its delete could be missed.
+      const query = { ...rangeOf(call), ...(before ? { position: before } : { limit: 1 }) };
+      const { items, position, more } = await this.scope.send<Changes>(call, { ...timing, path: WATCH, query });
+      const changes = items.map((item) =>
+        this.#entryOf(item, { deleted: item.values.length === 0, position: item === items.at(-1) ? position : before }),
+      );
+      return { changes, position, more };
+    });
+  }
+
+  #entryOf<Fields>(item: wire.Entry, fields: Fields): Entry<T> & Fields {
+    const [key, raw] = [keyOf(item.key), item.values.map(inlineBytes)];
+    return withValue({ key, context: item.context, ...fields }, raw, () => this.scope.resolved(key, raw) as T);
   }
 
   /** Repeats a count or a range delete until it has passed the whole range. */

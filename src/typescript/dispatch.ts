@@ -1,6 +1,6 @@
 import { aborted, hasCode, InDoubt, OUTAGE, Refused, STRAIN, StarlingError } from "./errors";
 import { Exchange, type Fetch, type Message } from "./http";
-import type { Node, Nodes } from "./nodes";
+import type { Affinity, Node, Nodes } from "./nodes";
 import type { Throttle } from "./throttle";
 import { atLimit, backoff, type Limit, type Semaphore, sleep } from "./waiting";
 import { type Batch, duration, type Query, withQuery } from "./wire";
@@ -29,6 +29,7 @@ export interface Request extends Message {
   isScan?: boolean;
   /** A lease depends on it, so it bypasses the throttle and leaves a silent node sooner. */
   isUrgent?: boolean;
+  affinity?: Affinity;
   /** Throws if a part of a batch has failed. */
   check?: (reply: Batch) => void;
 }
@@ -97,11 +98,11 @@ export class Dispatch<Reply> {
   /** Returns one node's reply, or records the failure. */
   async #attempt(): Promise<Reply | undefined> {
     const { fetch, nodes, onRetry } = this.cluster;
-    const { method = "GET", path, query, newId, waitsUntil = 0, isScan, check } = this.request;
+    const { method = "GET", path, query, newId, waitsUntil = 0, isScan, affinity, check } = this.request;
     if (this.limit.signal?.aborted) return undefined;
     if (this.#error) onRetry?.({ method, url: this.#tried.at(-1)?.url + path, error: this.#error });
     this.#id ??= newId?.();
-    const node = nodes.choose(this.#tried);
+    const node = nodes.choose(this.#tried, affinity);
     const sentAt = performance.now();
     const wait = Math.max(waitsUntil - sentAt, 0);
     const timeout = Math.min(this.#timeout, this.limit.deadline - sentAt, ATTEMPT_MAX);
@@ -117,6 +118,7 @@ export class Dispatch<Reply> {
     try {
       const reply = (await exchange.run(fetch, url, this.request, wait + timeout)) as Reply;
       if (newId) this.#storedAt ??= sentAt;
+      if (affinity) affinity.node = node;
       check?.(reply as Batch);
       return reply;
     } catch (error) {

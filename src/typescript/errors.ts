@@ -39,6 +39,6 @@ export function hasCode(error: unknown, codes: string[]): boolean {
   return error instanceof StarlingError && codes.includes(error.code);
 }
 
-export function aborted(signal: AbortSignal): Refused {
-  return new Refused("ABORTED", "the call was aborted", { cause: signal.reason });
+export function aborted(signal: AbortSignal, message = "the call was aborted"): Refused {
+  return new Refused("ABORTED", message, { cause: signal.reason });
 }

@@ -2,6 +2,7 @@
 import { Bucket } from "./bucket";
 import { type Codec, text } from "./codecs";
 import type { Retry } from "./dispatch";
+import { FEED, type Feed, type FeedOptions, feed } from "./feed";
 import { fetchWithLogin } from "./login";
 import { Nodes, urlOf } from "./nodes";
 import { checked, DEFAULTS, type Defaults } from "./options";
@@ -9,14 +10,18 @@ import { type BucketOptions, Scope } from "./scope";
 import { Throttle } from "./throttle";
 
 export type { AtomicKeys, Outcome, State, Sum } from "./atomic";
-export type { Download } from "./bucket";
 export { bytes, json, text } from "./codecs";
-export type { Collection, ItemChange } from "./collection";
+export type { Collection, ItemChange, Page } from "./collection";
 export { BatchFailed, InDoubt, LockLost, Refused, StarlingError } from "./errors";
+export type { FeedBatch, FeedChange, RedisCollection } from "./feed";
 export type { Entry, Reading, Written } from "./keys";
+export type { Download } from "./large";
 export type { Lock } from "./lock";
+export type { Mirror } from "./mirror";
 export type { Level, Options } from "./options";
-export type { Bucket, BucketOptions, Codec, Retry };
+export * as sortKey from "./sort-key";
+export type { Decoded } from "./values";
+export type { Bucket, BucketOptions, Codec, Feed, FeedOptions, Retry };
 
 export interface ClientOptions extends Defaults {
   /** The path or content of a login file. The default is STARLING_LOGIN, which false ignores. */
@@ -51,8 +56,28 @@ export class Client extends Bucket<string> {
   /** Returns a bucket, whose options are the defaults of its calls. The default bucket has the name "". */
   bucket<T = string>(name: string, options: BucketOptions<T> = {}): Bucket<T> {
     if (typeof name !== "string") throw new TypeError("a bucket's name must be a string");
+    return new Bucket(new Scope(this.scope.cluster, { bucket: name || undefined }, this.#optionsOf(options)));
+  }
+
+  /** Yields the feed of all buckets, or of `bucket`. `codec` and `merge` apply to every key. */
+  override feed<KeysOnly extends boolean = false, T = string>(
+    options: FeedOptions<KeysOnly> & Pick<BucketOptions<T>, "codec" | "merge"> & { bucket?: string } = {},
+  ): Feed<T, KeysOnly> {
+    const { bucket, codec, merge, ...others } = checked(options, [
+      ...FEED,
+      "bucket",
+      "codec",
+      "merge",
+      "timeout",
+      "signal",
+    ]);
+    if (bucket !== undefined) return this.bucket(bucket, { codec, merge }).feed(others);
+    return feed(new Scope(this.scope.cluster, {}, this.#optionsOf({ codec, merge })), others);
+  }
+
+  #optionsOf<T>(options: BucketOptions<T>): Scope<T>["options"] {
     const all = { ...this.scope.options, ...checked(options, [...DEFAULTS, "codec", "merge"]) } as Scope<T>["options"];
     if (!all.codec.encode) throw new TypeError("codec must be text, json(), bytes, or an object like them");
-    return new Bucket(new Scope(this.scope.cluster, { bucket: name || undefined }, all));
+    return all;
   }
 }

@@ -6,13 +6,14 @@ import { singleUseId, withKey } from "./ids";
 import { download, type Source, upload } from "./large";
 import type { Options } from "./options";
 import type { Call, Scope } from "./scope";
+import type { Decoded } from "./values";
 import { backoff, sleep } from "./waiting";
 import type * as wire from "./wire";
-import { duration, keyOf, pathOf } from "./wire";
+import { duration, pathOf } from "./wire";
 
 /** All values of a key. `ttl` is the time until all have expired, and only atomic items have a `version`. */
 export type Reading<T> = { values: T[]; context: string; ttl: number; version?: number };
-export type Entry<T> = { key: string; value: T; context: string };
+export type Entry<T> = { key: string; context: string } & Decoded<T>;
 /** `context` is "" if the key has values that the writer has not seen. */
 export type Written = { siblings: number; context: string; fallbackNodes: string[] };
 export const PUT = ["context", "contentType", "ttl", "w", "sloppy", "idempotencyKey"] as const;
@@ -33,13 +34,13 @@ export abstract class Keys<T> {
 
   /** Returns the value, or undefined if the key is absent. Siblings need the bucket's `merge`. */
   async get(key: string, options: Options<"r"> = {}): Promise<T | undefined> {
-    return this.merged(key, (await this.read(key, options)).values);
+    return this.scope.merged(key, (await this.read(key, options)).values);
   }
 
   /** Returns all siblings, and the context for a write that replaces them. */
   async read(key: string, options: Options<"r"> = {}): Promise<Reading<T>> {
     const call = this.scope.call(options, "r");
-    return this.#decode(call, await this.fetch(call, key));
+    return this.decode(call, await this.fetch(call, key));
   }
 
   /** Writes a value. Without `context`, it replaces whatever the key holds. */
@@ -83,8 +84,8 @@ export abstract class Keys<T> {
       for (let conflicts = 0; ; conflicts++) {
         const entry = await this.fetch(call, key, true);
         const readAt = performance.now();
-        const { values, context, ttl } = await this.#decode(call, entry);
-        const value = await change(this.merged(key, values));
+        const { values, context, ttl } = await this.decode(call, entry);
+        const value = await change(this.scope.merged(key, values));
         const [old] = entry.values;
         const kept = old && { ttl: readAt + ttl - performance.now(), contentType: old.content_type };
         try {
@@ -109,19 +110,7 @@ export abstract class Keys<T> {
     return writtenOf(key, await upload(this.scope, call, { key, source, write: this.#write(call, key) }));
   }
 
-  /** Decodes and merges the values of a listed key. */
-  protected async entryOf(call: Call, entry: wire.Entry): Promise<Entry<T>> {
-    const key = keyOf(entry.key);
-    return { key, value: this.merged(key, (await this.#decode(call, entry)).values) as T, context: entry.context };
-  }
-
-  private merged(key: string, values: T[]): T | undefined {
-    if (values.length <= 1) return values[0];
-    if (this.scope.options.merge) return this.scope.options.merge(values);
-    throw new Refused("TOO_MANY_SIBLINGS", `"${key}" has siblings: give its bucket a merge function, or use read()`);
-  }
-
-  async #decode(call: Call, entry: wire.Entry): Promise<Reading<T>> {
+  protected async decode(call: Call, entry: wire.Entry): Promise<Reading<T>> {
     const values: T[] = [];
     for (const content of entry.values) {
       const pieces: Uint8Array[] = [];

@@ -6,6 +6,8 @@ import type { Content, Written } from "./wire";
 
 /** Bytes or text, whole or in chunks, as from a stream of Node.js or of the web. */
 export type Source = string | Uint8Array | Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>;
+/** `body` fetches the bytes as you iterate. */
+export type Download = { size: number; contentType?: string; body: AsyncIterable<Uint8Array> };
 type Upload = { key: string; source: Source; write: Request };
 
 const PIECE = 1 << 20;
@@ -48,6 +50,10 @@ export async function upload<T>(scope: Scope<T>, call: Call, { key, source, writ
       await send({ method: "DELETE", path, query }, { deadline: 0, timeout: 1000 }).catch(() => {});
     throw error;
   }
+}
+
+export function downloadOf<T>(scope: Scope<T>, call: Call, content: Content): Download {
+  return { size: content.size, contentType: content.content_type, body: download(scope, call, content) };
 }
 
 /** Yields the bytes of a value of any size. */

@@ -28,6 +28,9 @@ export function urlOf(address: string, hasLogin: boolean): URL {
   return url;
 }
 
+/** Keeps a series of requests at the node that answered last, for as long as it is healthy. */
+export type Affinity = { node?: Node };
+
 type Settings = { fetch: Fetch; attemptTimeout: number; zone?: string; discover?: boolean };
 
 /** Knows the cluster's addresses and their health. A discovered address gets calls only after a good probe. */
@@ -50,7 +53,7 @@ export class Nodes {
   }
 
   /** Returns the best node for a call whose earlier attempts went to `tried`, and starts the probes that are due. */
-  choose(tried: Node[]): Node {
+  choose(tried: Node[], affinity?: Affinity): Node {
     const { zone } = this.#settings;
     const explores = this.#isDirect || zone || tried.length > 0;
     for (const node of [...this.#given, ...this.#discovered.filter((node) => node.cluster || explores)])
@@ -61,6 +64,7 @@ export class Nodes {
       (node: Node) => tried.lastIndexOf(node),
       (node: Node) => Number(now < node.avoidedUntil),
       (node: Node) => Number(node.zone !== zone),
+      (node: Node) => Number(node !== affinity?.node),
       (node: Node) => node.inFlight + node.tieBreaker,
     ];
     const compare = (a: Node, b: Node) => drawbacks.map((of) => of(a) - of(b)).find(Boolean) ?? 0;

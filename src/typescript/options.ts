@@ -27,10 +27,23 @@ export interface AllOptions {
   end?: string;
   reverse?: boolean;
   limit?: number;
-  /** Resumes a watch. */
+  /** Continues a range after the page that had this cursor. */
+  cursor?: string;
+  /** Resumes a watch or the feed. */
   position?: string;
-  /** Lets a watch whose position has expired yield all items again. Discard your copy of them in this function. */
+  /** Lets a watch or feed whose position has expired yield everything again. Discard your copy in this function. */
   onRestart?: () => unknown;
+  /** Ends a watch or the feed when it has caught up. An outage or an abort then throws, as in other calls. */
+  once?: boolean;
+  /** Skips the keys that exist when the feed's first batch is made. A `position` takes precedence. */
+  fromNow?: boolean;
+  /** Reads the feed as this consumer, for which the cluster keeps the deletes after its position. */
+  consumer?: string;
+  /** Reads the part `worker`, counted from 0, of a feed that `workers` readers share. Each has its own position. */
+  worker?: number;
+  workers?: number;
+  /** Omits the values from the feed. */
+  keysOnly?: boolean;
   /** How long a lock outlasts a holder that has crashed. The default is 10,000. */
   lease?: number;
   /** How long to wait for a lock. The default is the call's own `timeout`, or else no limit. */

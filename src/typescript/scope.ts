@@ -19,6 +19,12 @@ export function renewed(call: Call): Call {
   return { ...call, deadline: performance.now() + call.timeout };
 }
 
+/** Pauses before the next round of a watch. Throws the error unless it is an outage or an abort. */
+export async function awaitRetry(call: Call, error: unknown): Promise<void> {
+  if (!hasCode(error, [...OUTAGE, "STORAGE_FAILED", "ABORTED"])) throw error;
+  await sleep(250, call.signal);
+}
+
 /** Sends the requests of one bucket or collection. */
 export class Scope<T> {
   constructor(
@@ -43,22 +49,25 @@ export class Scope<T> {
     try {
       return await this.send<Reply>({ ...call, deadline: waitsUntil + call.timeout }, { path, query, waitsUntil });
     } catch (error) {
-      if (!hasCode(error, [...OUTAGE, "STORAGE_FAILED", "ABORTED"])) throw error;
-      await sleep(250, call.signal);
+      await awaitRetry(call, error);
       return undefined;
     }
   }
 
+  /** Returns one page of a listing. Its `after` is "" if no page follows. */
+  page<Item>(call: Call, path: string, query: Query): Promise<{ items: Item[]; after: string }> {
+    const paging = { r: call.r, prefix: call.prefix || undefined, after: call.cursor, limit: call.limit };
+    return this.send(renewed(call), { path, query: { ...query, ...paging }, isScan: !this.place.collection });
+  }
+
   /** Yields up to `call.limit` items of a listing. */
   async *list<Item>(call: Call, path: string, query: Query): AsyncGenerator<Item> {
-    let after: string | undefined;
-    for (let left = call.limit ?? Infinity; left > 0 && after !== "";) {
-      const paging = { r: call.r, prefix: call.prefix || undefined, after, limit: Math.min(left, 1000) };
-      const request = { path, query: { ...query, ...paging }, isScan: !this.place.collection };
-      const page: { items: Item[]; after: string } = await this.send(renewed(call), request);
+    let cursor = call.cursor || undefined;
+    for (let left = call.limit ?? Infinity; left > 0 && cursor !== "";) {
+      const page = await this.page<Item>({ ...call, cursor, limit: Math.min(left, 1000) }, path, query);
       yield* page.items;
       left -= page.items.length;
-      after = page.after;
+      cursor = page.after;
     }
   }
 
@@ -79,6 +88,19 @@ export class Scope<T> {
 
   encode(value: T): Uint8Array {
     return this.options.codec.encode(value);
+  }
+
+  /** Returns the only value, the merged siblings, or undefined if there is no value. */
+  merged(key: string, values: T[]): T | undefined {
+    if (values.length <= 1) return values[0];
+    if (this.options.merge) return this.options.merge(values);
+    throw new Refused("TOO_MANY_SIBLINGS", `"${key}" has siblings: give its bucket a merge function, or use read()`);
+  }
+
+  /** Decodes and merges the stored values of a key. */
+  resolved(key: string, stored: Uint8Array[]): T | undefined {
+    const values = stored.map((value) => this.decode(key, value));
+    return this.merged(key, values);
   }
 
   decode(key: Name, stored: Uint8Array): T {

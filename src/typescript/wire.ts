@@ -1,4 +1,5 @@
 // The requests and replies of the routes under /v2 (docs/reference/http.md).
+import { isUtf8 } from "node:buffer";
 import { InDoubt, Refused, type StarlingError } from "./errors";
 
 export type Name = string | { base64: string };
@@ -8,6 +9,19 @@ export type Entry = { key: Name; values: Content[]; context: string; version?: n
 export type Written = { siblings: number; context?: string; stand_ins?: string[]; current?: Entry };
 export type AtomicEntry = { key: Name; value: Content | null; version: number; ttl_ms?: number; type?: string };
 export type AtomicWritten = { applied?: boolean; version: number; current?: AtomicEntry };
+export type FeedEntry = Entry & {
+  bucket: Name;
+  collection?: Name;
+  atomic: boolean;
+  found: boolean;
+  expired?: boolean;
+  ttl_ms?: number;
+  type?: string;
+  /** A Redis collection with an invalid encoding comes as its bytes. */
+  elements?: (Name | [Name, Name | number])[] | Name;
+};
+/** With `appends`, `position` continues the position for which the request's token stands. */
+export type FeedReply = { changes: FeedEntry[]; position: string; more: boolean; token?: string; appends?: boolean };
 export type Failure = { name: string; message: string; acked: string[]; retry_after_ms?: number };
 export type Batch = { items: (Entry & { error?: Failure })[] };
 export type Members = { cluster_id: string; members: { url: string | null; zone: string; self: boolean }[] };
@@ -20,10 +34,15 @@ export function errorOf({ name, message, acked, retry_after_ms = 0 }: Failure): 
   return Object.assign(new Refused(name, message), { retryAfter: retry_after_ms });
 }
 
-/** Returns a listed key. If it is not UTF-8, its bytes from 0x80 become U+DC80 to U+DCFF, which bytesOf() reverses. */
 export function keyOf(name: Name): string {
-  if (typeof name === "string") return name;
-  return atob(name.base64).replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(0xdc00 + byte.charCodeAt(0)));
+  return typeof name === "string" ? name : keyOfBytes(Buffer.from(name.base64, "base64"));
+}
+
+/** Returns a key as text. If it is not UTF-8, its bytes from 0x80 become U+DC80 to U+DCFF, which bytesOf() reverses. */
+export function keyOfBytes(bytes: Uint8Array): string {
+  const buffer = Buffer.from(bytes);
+  if (isUtf8(buffer)) return buffer.toString();
+  return buffer.toString("latin1").replace(/[\x80-\xff]/g, (byte) => String.fromCharCode(0xdc00 + byte.charCodeAt(0)));
 }
 
 export function bytesOf(name: string): Uint8Array {
@@ -33,13 +52,17 @@ export function bytesOf(name: string): Uint8Array {
   throw new TypeError(`${JSON.stringify(name)} has half of a character: cut strings between code points`);
 }
 
+/** Returns a string with one character for each byte of a name. */
+export function binaryOf(name: string): string {
+  return Buffer.from(bytesOf(name)).toString("latin1");
+}
+
 export function base64(bytes: Uint8Array | undefined): Name | undefined {
   return bytes && { base64: Buffer.from(bytes).toString("base64") };
 }
 
 export function percentEncoded(name: string): string {
-  const bytes = Buffer.from(bytesOf(name)).toString("latin1");
-  return bytes.replace(/[^\w.:-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
+  return binaryOf(name).replace(/[^\w.:-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
 }
 
 /** Returns the path of a key. URLs cannot have the segments "." and "..", so those keys go in the query. */

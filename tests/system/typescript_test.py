@@ -1,19 +1,24 @@
 """The TypeScript package on real nodes: the cases in typescript/, its installation, and its guide."""
 
+import contextlib
 import json
+import math
 import os
 import re
 import shutil
 import subprocess
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timezone
 
 import harness
 import pki
 import secured
+from every_client_test import starling
 from lab.npm import MODULES, compile_package, tool
 from lab.programs import SOURCE, version
 from lab.typescript import Bridge
+from redis_harness import RespClient
 
 GUIDE = (SOURCE / "docs/develop/typescript.md").read_text()
 SHOP = SOURCE / "docs/examples/shop.mjs"
@@ -25,7 +30,8 @@ class TypeScript(secured.SecuredTest):
         compile_package()
 
     def node(self, name, *arguments, **settings):
-        return super().node(name, *arguments, node__zone=name, **settings)
+        return super().node(name, *arguments, node__zone=name, listen__redis=f"127.0.0.1:{next(harness.PORTS)}",
+                            **settings)
 
     def execute(self, *words, folder=".", **variables):
         done = subprocess.run(words, cwd=self.root / folder, env={**os.environ, **variables}, capture_output=True,
@@ -48,12 +54,43 @@ class TypeScript(secured.SecuredTest):
         node.call("bucket.set", "latest", {"conflicts": "latest"})
         self.run_cases("scripted", "calls", "faults")
 
+    def test_collections(self):
+        self.cluster(secured=False)[0].call("bucket.set", "atomic", {"items": "atomic"})
+        self.run_cases("collections")
+
+    def test_sort_keys_are_those_of_python(self):
+        times = datetime.min, datetime(1969, 12, 31, 23, 59, 59, 999001), datetime(2026, 3, 1, 12), datetime.max
+        parts = [-2**63, -10, -1, 0, 42, 2**63 - 1, -math.inf, -2.5, -5e-324, 0.0, 5e-324, 42.0, math.inf,
+                 "", "a b!\0", "\ufeffé🐦", b"", b"\xc3", b"\xed\xa0\x80", "é".encode(), bytes(range(256)),
+                 *(time.replace(tzinfo=timezone.utc) for time in times)]
+
+        def each(describe, value):
+            return list(map(describe, value)) if isinstance(value, tuple) else describe(value)
+
+        (self.root / "sort-keys.json").write_text(json.dumps([
+            [starling.sort_key.encode(value).hex(), each(lambda part: type(part).__name__, value),
+             each(lambda part: part.hex() if isinstance(part, bytes) else str(part), value)]
+            for value in [*parts, (), *((first, second) for first in parts for second in parts)]]))
+        self.run_cases("sort-keys")
+
+    def test_the_feed(self):
+        node = self.cluster(secured=False)[0]
+        node.call("bucket.set", "atomic", {"items": "atomic"})
+        node.call("feed.add", "search", {})
+        with contextlib.closing(RespClient(int(node.settings["listen.redis"].split(":")[1]))) as redis:
+            redis("HSET", "hash", "field", b"\xff")
+            redis("RPUSH", "list", "b", "a")
+            redis("SADD", "set", "inf")
+            redis("ZADD", "zset", "-inf", "low", "1.5", "middle", "inf", "top")
+        self.run_cases("feed")
+
     def test_a_secured_cluster(self):
         node = self.cluster()[0]
         self.kvcli(node, "bucket", "set", "atomic", "--items", "atomic")
         self.add_user(node, "reader", "--read-all")
         pki.Certificate(self.root, "foreign")
-        self.run_cases("logins", "calls", "faults", STARLING_LOGIN=self.add_user(node, "shop", "--write-all").path)
+        login = self.add_user(node, "shop", "--write-all").path
+        self.run_cases("logins", "collections", "calls", "faults", STARLING_LOGIN=login)
 
     def test_an_operators_certificates(self):
         ca = pki.Certificate(self.root, "ca")

@@ -138,6 +138,16 @@ test("a watch resumes at a position, and ends at an abort", async () => {
   }
 });
 
+test("a waiting feed brings a write, and leaves no listener behind", async () => {
+  const [bucket, signal] = [db.bucket("fed"), AbortSignal.timeout(60_000)];
+  const values = [];
+  for await (const { changes } of bucket.feed({ fromNow: true, signal })) {
+    if (values.push(...changes.map(({ value }) => value)) > 0) break;
+    await bucket.put("k", "v");
+  }
+  deepEqual([values, getEventListeners(signal, "abort")], [["v"], []]);
+});
+
 test("a lock has one holder, and rising tokens", async () => {
   let last = 0;
   const work = async ({ token }) => {

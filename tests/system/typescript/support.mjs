@@ -1,6 +1,7 @@
 // What typescript_test.py tells the cases about its cluster, and helpers for them.
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 
 /** Each has an address, a peer address, a zone and a pid. */
 export const nodes = JSON.parse(process.env.NODES);
@@ -11,6 +12,12 @@ export async function all(iterable) {
   const items = [];
   for await (const item of iterable) items.push(item);
   return items;
+}
+
+/** Waits until the condition holds. */
+export async function until(condition) {
+  const patience = AbortSignal.timeout(60_000);
+  while (!condition()) await sleep(10, undefined, { signal: patience });
 }
 
 /** Serves HTTP until the test ends, and returns the address. */
