@@ -70,6 +70,28 @@ class PlainItems(AtomicItems):
 
     kind = "plain"
 
+    def test_siblings_and_binary_values_end_neither_a_watch_nor_a_mirror(self):
+        self.server.call("item.put", "c", "a", "other", {})
+        self.items[b"b\xff"] = b"\xff"
+
+        def check(copy):
+            self.assertIsInstance(copy[b"a"], starling.Siblings)
+            self.assertEqual({**copy, b"a": sorted(copy[b"a"])},
+                             {b"a": [b"other", b"v"], b"b": b"v", b"b\xff": b"\xff", b"c": b"v"})
+
+        async def run():
+            async with starling.AsyncClient(self.server.address, timeout=60) as client:
+                check({key: value async for key, value, _ in client.collection("c").watch(wait=0)})
+                async with client.collection("c").mirror() as mirror:
+                    check(mirror)
+
+        asyncio.run(run())
+        check({key: value for key, value, _ in self.items.watch(wait=0)})
+        with self.items.mirror() as mirror:
+            check(mirror)
+            self.items.put("a", "merged", seen=mirror["a"])
+            self.wait_until(lambda: mirror["a"] == b"merged", every=0.02)
+
     def delete_and_reap(self, key):
         """Returns a position from before the delete, once that has expired."""
         position = base64.b64encode(self.items.position()).decode()
