@@ -94,7 +94,8 @@ item, either in the array `items` or one per line.
 ## kvcli
 
 `kvcli -f json` prints each document on one line. The other commands about the cluster, repair and uploads print the
-fields of their result that the C++ client reads, mostly with null for an absent one, and `status` adds `uploads` and `erasure`.
+fields of their result that the C++ client reads, mostly with null for an absent one, and `status` adds `uploads` and
+`erasure`.
 
 {kvcli}
 """
