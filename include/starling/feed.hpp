@@ -24,6 +24,8 @@ struct FeedOptions {
   bool keys_only{};                      ///< omit the values
   std::chrono::milliseconds timeout{};   ///< how long one request waits: 30 s by default, and at most a minute
   std::stop_token stop{};                ///< ends the feed
+  std::uint32_t worker{};                ///< which of the `workers` this reader is, counting from 0
+  std::uint32_t workers{};               ///< if set, so many readers share the partitions, each with its own position
 
   using Bindings =
       BoundMembers<&FeedOptions::position, &FeedOptions::from_now, &FeedOptions::bucket, &FeedOptions::consumer,
@@ -42,6 +44,7 @@ struct FeedChange {
   std::uint64_t version{};          ///< of an atomic key or item
   AtomicType type{};                ///< of an atomic key
   std::chrono::milliseconds ttl{};  ///< as in a Reading
+  bool expired{};                   ///< with `deleted`, where the cluster still knows that its time to live has ended
 
   using Bindings = BoundMembers<&FeedChange::bucket, &FeedChange::collection, &FeedChange::key, &FeedChange::atomic,
                                 &FeedChange::deleted, &FeedChange::values, &FeedChange::context, &FeedChange::version,
@@ -75,6 +78,11 @@ class Feed {
   Result<FeedBatch> poll();
   /// Like poll(), but waits through outages of any length. Fails with `timed_out` once stopped.
   Result<FeedBatch> next();
+  /// Replaces these two options for the following requests.
+  void set_bounds(std::optional<std::uint64_t> limit, std::chrono::milliseconds timeout) {
+    options_.limit = limit;
+    options_.timeout = timeout;
+  }
 
   using Iterator = of_client::WatchIterator<Feed, FeedBatch>;
   Iterator begin() { return Iterator(*this); }
@@ -83,6 +91,7 @@ class Feed {
  private:
   Client::Impl* impl_;
   FeedOptions options_;
+  std::string token_;  ///< of the last batch
 };
 
 }  // namespace starling::api

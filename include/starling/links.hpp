@@ -126,8 +126,10 @@ class Links {
   /// Makes this site the home of some buckets' atomic keys and items.
   Result<Promoted> promote(const PromoteOptions& options);
 
-  /// Adds a consumer of the change feed. With a `user`, no other may read under this name.
-  Result<PolicyReport> add_consumer(std::string_view name, std::string_view user = {});
+  /// Adds a consumer of the change feed. With a `user`, no other may read under this name. With `buckets`, only
+  /// their deletes wait for it. An existing consumer keeps its buckets, and without a `user` also its owner.
+  Result<PolicyReport> add_consumer(std::string_view name, std::string_view user = {},
+                                    const std::set<std::string>& buckets = {});
   Result<PolicyReport> remove_consumer(std::string_view name);
 
  private:

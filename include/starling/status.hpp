@@ -204,12 +204,14 @@ struct LinkStatus {
   std::string cluster{};
   std::vector<std::string> addresses{};
   std::string user{};
-  std::string state{};  ///< "running", "behind", "catching_up", "down", "suspended", "refused" or "paused"
+  std::string state{};  ///< "running", "behind", "catching_up", "absent", "down", "suspended", "refused" or "paused"
   std::optional<std::chrono::milliseconds> lag{};  ///< a lower bound while partitions are behind or unreported
   std::uint64_t lag_bytes{};
   std::uint32_t partitions_behind{};
   std::uint32_t partitions_unreported{};
   std::string problem{};
+  std::vector<std::string> buckets{};                    ///< of a consumer of the feed; empty: all
+  std::optional<std::chrono::milliseconds> last_read{};  ///< how long ago its slowest reader has asked, if known
 
   using Bindings =
       BoundMembers<&LinkStatus::name, &LinkStatus::direction, &LinkStatus::cluster, &LinkStatus::addresses,

@@ -133,7 +133,7 @@ bool Acceptor::accept_own(const wire::AtomicAccept& accept, storage::Put&& put, 
   if (accept.round > ceiling_.durable()) return false;
   if (!sync_.may_vote(put.partition, step.view) || accept.epoch != step.version_of(put.key)) return false;
   retired_.accept(accept.receipts, step);
-  put.sibling.flags = vote_flags(step.view.ring, put.partition, step.self, step.self);
+  put.sibling.flags |= vote_flags(step.view.ring, put.partition, step.self, step.self);
   Work work{{},
             {.bytes = {}, .token = put.key.token, .kind = put.key.kind},
             wire::AtomicAccept{accept.request, accept.epoch, {}, accept.round}};

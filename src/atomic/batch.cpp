@@ -305,8 +305,9 @@ Result<wire::AtomicResult> run_job(Register& state, Job& job, BatchContext& cont
 }
 
 void expire_at_home(Register& state, const BatchContext& context) {
-  if (state.value && context.view.time.has_passed(state.expires) && !is_copy(context.key, context.view.ring))
-    expire(state, context.view.time, version_min(context));
+  if (!state.value) return;
+  state.has_expired = context.view.time.has_passed(state.expires) && !is_copy(context.key, context.view.ring) &&
+                      expire(state, context.view.time, version_min(context)) && !state.value;
 }
 
 /// Brings the top of a row to the present, before any job runs.

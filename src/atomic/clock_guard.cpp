@@ -19,7 +19,11 @@ constexpr Duration backlog_time = 2s;
 void ClockGuard::observe(const port::View& view) {
   const Duration elapsed = view.now - last_;
   const std::uint64_t now_ms = view.time.earliest.unix_ms;
-  if (!view.time.latest || now_ms > last_ms_ + (elapsed + time_jump_min) / 1ms) steady_since_ = view.now;
+  if (!view.time.latest || now_ms > last_ms_ + (elapsed + time_jump_min) / 1ms) {
+    steady_since_ = view.now;
+    was_reset_ |= is_known_;
+  }
+  is_known_ = view.time.latest.has_value();
   if (steady_since_ == view.now || view.ring.members().size() > 1)
     set_back_ms_ = 0;
   else if (now_ms + time_jump_min / 1ms < last_ms_)

@@ -15,6 +15,8 @@ class ClockGuard {
   /// Returns whether the cluster's time has kept pace with this node's timer for a whole retry window. Only then does a
   /// receipt's date show that it is old.
   bool is_steady() const;
+  /// Returns whether the time is unknown, or has jumped within the retry window. Learning it at the start is no jump.
+  bool has_jumped() const { return !is_known_ || (was_reset_ && !is_steady()); }
   /// Returns by how much the clock of a cluster's only member was set back, if that was its last jump.
   std::uint64_t set_back_ms() const { return set_back_ms_; }
   /// Adds the time that a write may have waited unread to its age: it may have been retried elsewhere since.
@@ -25,6 +27,8 @@ class ClockGuard {
   std::uint64_t last_ms_{};
   std::uint64_t set_back_ms_{};
   Instant steady_since_;
+  bool is_known_{};
+  bool was_reset_{};  ///< `steady_since_` has moved since the time was first known
   Instant stall_began_;
   Instant stall_ended_;
 };

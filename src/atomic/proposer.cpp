@@ -343,6 +343,7 @@ void Proposer::propose(Instance& instance, Register& state, BatchContext& contex
   const auto has_retired_all = [&] {
     return !state.retiring || state.retiring == state.receipts.others.entries.size();
   };
+  round.has_expired = state.has_expired;
   round.erases = round.sweep && state.version <= round.ballot.round && has_retired_all();
 }
 

@@ -86,8 +86,9 @@ class Proposer {
   struct Round {
     Ballot ballot{};  ///< round 0: a read
     bool sweep{};
-    bool reused{};  ///< the ballot is that of the previous proposal
-    bool erases{};  ///< the row may go once the proposal is chosen
+    bool reused{};       ///< the ballot is that of the previous proposal
+    bool erases{};       ///< the row may go once the proposal is chosen
+    bool has_expired{};  ///< of the proposal
     Tally tally{};
     Promises promises{};
     wire::AtomicAccept accept{};  ///< is sent once this node has stored the proposal

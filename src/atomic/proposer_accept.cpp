@@ -88,7 +88,8 @@ void Proposer::on_chosen(Instance& instance, Step& step) {
   storage::Put erase{.partition = partition,
                      .key = instance.key,
                      .context = round.promises.context(),
-                     .sibling = {.tombstone = true, .hlc = round.ballot.round, .request = ceiling_.next_round(step)}};
+                     .sibling = tombstone_of({.has_expired = round.has_expired}, round.ballot.round)};
+  erase.sibling.request = ceiling_.next_round(step);
   erase.context.advance(round.dot);
   step.store(instance.request, std::move(erase));
 }

@@ -1,15 +1,20 @@
 #include "atomic/register.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "atomic/retired_receipts.hpp"
 #include "base/ensure.hpp"
 #include "base/planted.hpp"
+#include "causal/visibility.hpp"
 #include "format/register_head.hpp"
 
 namespace starling::atomic {
 
 namespace {
+
+/// Sibling flag of a proposal, for Register::has_expired. It is causal::keep_flag, which only plain keys need.
+constexpr std::uint32_t expired_flag = 1U << 1;
 
 Bytes encode_receipts_and_queue(const Register& state) {
   ByteWriter out(encode(state.receipts), 0);
@@ -34,7 +39,8 @@ Result<Register> from_sibling(const causal::Sibling& sibling) {
                  .version = head.version,
                  .expires = sibling.expires,
                  .retiring = head.retiring,
-                 .type = head.type};
+                 .type = head.type,
+                 .has_expired = !head.has_value && (sibling.flags & expired_flag) != 0};
   for (const auto& [fingerprint, version, counter] : head.short_receipts)
     state.receipts.add(from_wire({fingerprint, version, counter}));
   if (!head.retiring) in.require(decode_receipts_and_queue(head.receipts_and_queue, state));
@@ -74,7 +80,15 @@ causal::Sibling to_sibling(const Register& state, bool may_compress, Compression
   ByteWriter out((5 + 3 * head.short_receipts.size()) * varint_bytes_max + middle.size() + value.size());
   format::write_register_head(out, head);
   if (state.value) out.sized_bytes(value);
-  return {.dot = {}, .hlc = state.ballot.round, .value = std::move(out).take(), .expires = state.expires};
+  return {.dot = {},
+          .flags = !state.value && state.has_expired ? expired_flag : 0,
+          .hlc = state.ballot.round,
+          .value = std::move(out).take(),
+          .expires = state.expires};
+}
+
+causal::Sibling tombstone_of(const Register& state, std::uint64_t round) {
+  return {.tombstone = true, .flags = state.has_expired ? causal::expiry_flag : 0, .hlc = round, .request = round};
 }
 
 Ballot ballot_of(const causal::Sibling& proposal) { return {format::register_epoch(proposal.value), proposal.hlc}; }
@@ -89,6 +103,15 @@ const causal::Sibling* top_sibling(const causal::Object& row) {
   for (const causal::Sibling& sibling : row.siblings)
     if (!sibling.tombstone && (top == nullptr || outranks(ballot_of(sibling), ballot_of(*top)))) top = &sibling;
   return top;
+}
+
+bool shows_expiry(const causal::Object& row) {
+  if (const causal::Sibling* top = top_sibling(row)) {
+    ByteReader in(top->value);
+    return format::read_register_head(in).has_value || (top->flags & expired_flag) != 0;
+  }
+  return !row.siblings.empty() &&
+         (std::ranges::max(row.siblings, {}, &causal::Sibling::hlc).flags & causal::expiry_flag) != 0;
 }
 
 Result<Register> top_of(const causal::Object& row) {

@@ -39,18 +39,23 @@ struct Register {
   std::vector<Waiter> queue{};  ///< in order of arrival; empty if the key is absent
   /// Set in format 1, which 0.4.0 reads: so many of the oldest receipts are about to leave (retired_receipts.hpp).
   std::optional<std::size_t> retiring{};
-  ValueType type{};  ///< of the value
+  ValueType type{};    ///< of the value
+  bool has_expired{};  ///< of an absent key: that is how it lost its last value. An older release may drop this
 
   friend bool operator==(const Register&, const Register&) = default;
 };
 
 /// Encodes a proposal, and adds the sizes of its value to any `totals`.
 causal::Sibling to_sibling(const Register& state, bool may_compress = false, CompressionTotals* totals = nullptr);
+/// Returns the tombstone that sweeps an absent key in this round.
+causal::Sibling tombstone_of(const Register& state, std::uint64_t round);
 /// Returns the ballot of a stored proposal.
 Ballot ballot_of(const causal::Sibling& proposal);
 std::uint64_t version_of(const causal::Sibling& proposal);
 /// Returns the sibling with the highest ballot, or null.
 const causal::Sibling* top_sibling(const causal::Object& row);
+/// For a key that reads as absent: returns whether the row shows that its last value has expired.
+bool shows_expiry(const causal::Object& row);
 /// Returns the row's proposal with the highest ballot, or a register with round 0 if it has none.
 Result<Register> top_of(const causal::Object& row);
 

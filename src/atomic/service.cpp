@@ -209,8 +209,7 @@ void Service::sweep(const ring::Key& key, const port::View& view, port::Outbox& 
   roles_->run(view, out, [&](Step& step) {
     const Sweeper sweeper(roles_->ceiling, roles_->acceptor, roles_->sync, roles_->clock, step);
     const PartitionId partition = step.partition_of(key);
-    // The watches of a collection learn of an expiry only from a write, which must not wait for all replicas.
-    const bool by_majority = key.kind == ring::KeyKind::atomic_item && !sweeper.can_sweep(partition);
+    const bool by_majority = sweeper.expires_by_majority(key);
     if (!by_majority && (view.ring.moving(partition) || !roles_->clock.is_steady())) return;
     const Purpose purpose = by_majority ? Purpose::expiry : Purpose::sweep;
     roles_->proposer.submit(key, {step.self, {}, {}, purpose, view.now, view.now + sweep_timeout}, step);

@@ -18,6 +18,11 @@ bool Sweeper::can_sweep(PartitionId partition) const {
   return clock_.is_steady() && !ring.moving(partition) && !tally.lost();
 }
 
+bool Sweeper::expires_by_majority(const ring::Key& key) const {
+  // After a jump of the clocks, keys that nobody reads get a minute for its correction.
+  return !can_sweep(step_.partition_of(key)) && (key.kind == ring::KeyKind::atomic_item || !clock_.has_jumped());
+}
+
 std::uint64_t Sweeper::round_to_exceed(const Register& state) {
   return std::max(state.ballot.round, planted(Bug::batch_below_version) ? 0 : state.version);
 }
@@ -43,11 +48,10 @@ std::optional<causal::Sibling> Sweeper::successor(const ring::Key& key, Register
   BatchContext context{key, no_promises, view, scripts};
   run_batch(state, ballot, no_jobs, context, clock_.is_steady());
   if (state.value) return std::nullopt;
-  if (was_absent && is_current && may_be_swept(state, view.time))
-    return causal::Sibling{.tombstone = true, .hlc = round, .request = round};
+  if (was_absent && is_current && may_be_swept(state, view.time)) return tombstone_of(state, round);
   state.expires = std::max(state.expires, view.time.earliest.unix_ms);  // or all replicas would find it overdue at once
   causal::Sibling proposal = to_sibling(state);
-  proposal.flags = vote_flags(view.ring, step_.partition_of(key), step_.self, step_.self);
+  proposal.flags |= vote_flags(view.ring, step_.partition_of(key), step_.self, step_.self);
   return proposal;
 }
 

@@ -21,6 +21,9 @@ class Sweeper {
 
   /// Returns whether the time is trusted, and all replicas that a sweep needs can vote.
   bool can_sweep(PartitionId partition) const;
+  /// Returns whether an ordinary round has to remove the key's expired value, because a sweep cannot. Watches and the
+  /// feed learn of an expiry only from a write, which must not wait for all replicas or for a steady clock.
+  bool expires_by_majority(const ring::Key& key) const;
   /// Returns the round that a sweep of this state must exceed. Versions then grow without a row.
   static std::uint64_t round_to_exceed(const Register& state);
   std::uint64_t next_round(std::uint64_t to_exceed);

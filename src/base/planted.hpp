@@ -263,6 +263,7 @@ enum class Bug : std::uint8_t {
   // change feed
   feed_skips_unread,
   feed_ignores_reaping,
+  feed_trusts_one_replica,
 
   // erasure
   recycled_not_erased,

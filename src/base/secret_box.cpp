@@ -7,7 +7,7 @@ namespace starling {
 namespace {
 
 constexpr std::size_t box_nonce_bytes = crypto_secretbox_NONCEBYTES;
-constexpr std::size_t box_overhead = box_nonce_bytes + crypto_secretbox_MACBYTES;
+static_assert(box_overhead == box_nonce_bytes + crypto_secretbox_MACBYTES);
 
 TokenHash box_key_of(const Secret& secret) {
   static_assert(sizeof(TokenHash) == crypto_secretbox_KEYBYTES);

@@ -8,6 +8,7 @@
 #include "base/planted.hpp"
 #include "causal/attempts.hpp"
 #include "causal/retry.hpp"
+#include "causal/retry_record.hpp"
 
 namespace starling::causal {
 namespace {
@@ -132,6 +133,17 @@ std::vector<Visible> visible(const Object& object, std::uint64_t now, bool lates
       duplicate->deadline = later_deadline(duplicate->deadline, deadline);
   }
   return shown;
+}
+
+bool shows_expiry(const Object& object) {
+  bool has_expired = false;
+  for (const Sibling& sibling : object.siblings) {
+    if (is_value(sibling) || (sibling.tombstone && sibling.request == 0 && (sibling.flags & expiry_flag) != 0))
+      has_expired = true;
+    else if (sibling.tombstone && !is_retry_record(sibling) && !is_touch(sibling))
+      return false;
+  }
+  return has_expired;
 }
 
 std::uint64_t next_expiry(const Object& object) {

@@ -21,6 +21,8 @@ inline constexpr std::uint32_t keep_flag = 1U << 1;
 /// Sibling flag: a touch record, which gives its deadline to the values whose dots it lists. These keep their dots, so
 /// a touch invalidates no context, and cannot duplicate a value or revive a replaced one.
 inline constexpr std::uint32_t touch_flag = 1U << 2;
+/// Sibling flag: the tombstone has replaced expired values. Like dropped_attempt_flag, it is one of client_id_bits.
+inline constexpr std::uint32_t expiry_flag = 1U << 6;
 
 /// Returns whether each attempt of such a write acts on what it finds, rather than on a client's context.
 inline bool reads_first(std::uint32_t flags) { return (flags & (overwrite_flag | touch_flag)) != 0; }
@@ -44,6 +46,10 @@ struct Visible {
 };
 /// Returns the values that have neither lost nor expired. Duplicates of a retried write appear once.
 std::vector<Visible> visible(const Object& object, std::uint64_t now, bool latest_bucket);
+
+/// For a plain key without visible values: returns whether the object shows that they have expired, and that no client
+/// has deleted them.
+bool shows_expiry(const Object& object);
 
 /// Returns the time from which remove_expired() finds something, or 0 for never.
 std::uint64_t next_expiry(const Object& object);

@@ -70,8 +70,10 @@ Result<Promoted> Links::promote(const PromoteOptions& options) {
   return client_.impl_->run<Promoted>(std::move(call));
 }
 
-Result<PolicyReport> Links::add_consumer(std::string_view name, std::string_view user) {
+Result<PolicyReport> Links::add_consumer(std::string_view name, std::string_view user,
+                                         const std::set<std::string>& buckets) {
   auto call = client_.impl_->new_call(protocol::method("feed.add"), {name});
+  call->request.add(protocol::consumer_buckets, buckets);
   call->request.add(protocol::consumer_user, user);
   return client_.impl_->run<PolicyReport>(std::move(call));
 }

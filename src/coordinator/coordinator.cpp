@@ -164,6 +164,7 @@ void begin_removal(auto& state, ring::Key key, Intent intent, const View& view, 
               .tombstone = true,
               .w = {port::QuorumLevel::Kind::quorum},
               .hlc = HybridClock::bounded(0, view.time)};
+  if (std::holds_alternative<Expiry>(intent)) write.flags = causal::expiry_flag;
   const auto r = level_before_expiry(write, view, state.self);
   ++state.removals.in_flight;
   InformedWrite removal(&state.removals, std::move(intent), r, std::move(write));

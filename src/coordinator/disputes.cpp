@@ -30,7 +30,9 @@ std::vector<Copy> copies_in(const std::vector<storage::ScanAnswer>& pages, std::
 
 /// Replaces the proposals in a register's row by the result of a linearizable read.
 void set_chosen(causal::Object& row, wire::AtomicResult state) {
+  const bool has_expired = !state.found() && atomic::top_of(row).value_or(atomic::Register()).has_expired;
   row.siblings.clear();
+  if (has_expired) row.siblings.push_back(atomic::tombstone_of({.has_expired = true}, 0));
   if (!state.found()) return;
   row.siblings.push_back(
       atomic::to_sibling({.version = state.version,

@@ -15,8 +15,11 @@ Result<port::KeyState> show_state(storage::ScannedRow row, bool names_only, cons
       ring::holds_plain_values(row.key.kind) && std::ranges::count_if(row.object.siblings, causal::is_value) > 1;
   auto item = show_row(row, names_only, step);
   if (!item) return std::unexpected(std::move(item.error()));
+  const bool expired =
+      item->deleted && (ring::is_register(row.key.kind) ? atomic::shows_expiry : causal::shows_expiry)(row.object);
   return port::KeyState{.key = std::move(row.key),
                         .deleted = item->deleted,
+                        .expired = expired,
                         .values = std::move(item->values),
                         .context = std::move(item->context),
                         .ttls_ms = std::move(item->ttls_ms),

@@ -4,6 +4,7 @@
 
 #include "atomic/sweeper.hpp"
 #include "base/planted.hpp"
+#include "causal/visibility.hpp"
 #include "coordinator/hybrid_clock.hpp"
 #include "expiry/delivery_bound.hpp"
 
@@ -17,7 +18,8 @@ constexpr std::size_t rewritten_row_bytes_max = 2048;
 std::optional<causal::Sibling> tombstone_for(storage::ExpiredRow& row, const port::View& view) {
   remove_due(view, row.key, row.object);
   if (row.object.live()) return std::nullopt;
-  return causal::Sibling{.tombstone = true, .hlc = coordinator::HybridClock::bounded(0, view.time)};
+  return causal::Sibling{
+      .tombstone = true, .flags = causal::expiry_flag, .hlc = coordinator::HybridClock::bounded(0, view.time)};
 }
 
 /// Calls `visit` with each replica of the key that takes part in a batch. Returns whether these are a majority.
@@ -80,7 +82,7 @@ void Batch::plan(std::vector<storage::ExpiredRow>& rows, atomic::Sweeper& sweepe
       if (!state) continue;
       to_exceed = std::max(to_exceed, atomic::Sweeper::round_to_exceed(*state));
       registers.emplace_back(&row, *std::move(state));
-    } else if (row.key.kind == ring::KeyKind::atomic_item) {
+    } else if (sweeper.expires_by_majority(row.key)) {
       if (const auto state = atomic::top_of(row.object); state && state->value) rejected_.push_back(std::move(row.key));
     }
   }

@@ -1,6 +1,7 @@
 #include "feed/name_round.hpp"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -46,9 +47,9 @@ bool is_conclusive(const PartitionNames& names) {
 }
 
 /// Collects the replies of one round.
-struct NameCollector {
+struct NameCollector : std::enable_shared_from_this<NameCollector> {
   void add(NodeId node, const std::vector<std::size_t>& asked, wire::FindNamesReply reply, const ring::Ring& ring) {
-    round.stamps[node] = reply.write_stamp;
+    round.heard.insert(node);
     round.highest_round = std::max(round.highest_round, reply.highest_round);
     if (reply.running_since_ms != 0) round.running_since_ms = std::min(round.running_since_ms, reply.running_since_ms);
     for (std::size_t i = 0; i < asked.size(); ++i) {
@@ -66,21 +67,31 @@ struct NameCollector {
     }
   }
 
-  void finish_if_decided() {
-    const auto is_decided = [this](const PartitionNames& names) {
+  bool is_decided(bool is_late, const ring::Ring& ring) const {
+    const auto has_result = [is_late](const PartitionNames& names) {
       if (!names.has_majority()) return is_late && (names.rings_differ || names.is_postponed);
       // A start from now should skip every done write, and only all replicas together can tell which are done.
       const bool starts = names.search.names_max == 0 && names.seen_by_majority() != names.held;
       return is_late || (!starts && is_conclusive(names));
     };
-    if (then && (awaited == 0 || std::ranges::all_of(round.partitions, is_decided)))
-      std::exchange(then, {})(std::move(round));
+    const auto is_checked = [&](PartitionId partition) { return has_majority(round.heard, partition, ring); };
+    return awaited == 0 ||
+           (std::ranges::all_of(round.partitions, has_result) && std::ranges::all_of(checked, is_checked));
+  }
+
+  void finish_if_decided(sites::Runner& runner) {
+    if (!then) return;
+    if (is_decided(runner.now() >= late_at, runner.ring())) return std::exchange(then, {})(std::move(round));
+    if (is_decided(true, runner.ring()) && !std::exchange(has_timer, true))
+      runner.after(late_at - runner.now(), [&runner, self = shared_from_this()] { self->finish_if_decided(runner); });
   }
 
   std::function<void(NameRound)> then;  ///< empty once it was called
   NameRound round;
+  std::vector<PartitionId> checked;
   std::size_t awaited{};
-  bool is_late{};
+  Instant late_at;  ///< from then on it does not wait for a minority
+  bool has_timer{};
 };
 
 }  // namespace
@@ -91,7 +102,14 @@ causal::Seen PartitionNames::seen_by_majority() const {
   return sites::common_dots(sets, majority);
 }
 
-void find_names(sites::Runner& runner, std::vector<wire::NameSearch> searches, const wire::ChangeFilter& filter,
+bool has_majority(const std::set<NodeId>& nodes, PartitionId partition, const ring::Ring& ring) {
+  const auto replicas = ring.preference_list(partition);
+  const auto count = std::ranges::count_if(replicas, [&](NodeId node) { return nodes.contains(node); });
+  return std::cmp_greater_equal(count, sites::majority_of(replicas));
+}
+
+void find_names(sites::Runner& runner, std::vector<wire::NameSearch> searches, std::vector<PartitionId> checked,
+                const wire::ChangeFilter& filter, std::shared_ptr<ReplicaReports> reports,
                 std::function<void(NameRound)> then) {
   const auto collector = std::make_shared<NameCollector>();
   collector->then = std::move(then);
@@ -102,20 +120,27 @@ void find_names(sites::Runner& runner, std::vector<wire::NameSearch> searches, c
     for (const NodeId node : replicas) by_node[node].push_back(partitions.size());
     partitions.push_back({std::move(search), replicas.size(), sites::majority_of(replicas)});
   }
+  for (const PartitionId partition : checked)
+    for (const NodeId node : runner.ring().preference_list(partition)) by_node.try_emplace(node);
+  collector->checked = std::move(checked);
   collector->awaited = by_node.size();
-  for (const auto& entry : by_node) {
-    wire::FindNames request{.filter = filter};
-    for (const std::size_t index : entry.second) request.searches.push_back(partitions[index].search);
-    runner.ask(entry.first, std::move(request), [&runner, collector, entry](Result<wire::FindNamesReply> reply) {
+  collector->late_at = runner.now() + minority_timeout;
+  for (auto& [node, asked] : by_node) {
+    wire::FindNames request{.filter = filter, .known = reports->known(node)};
+    ReplicaReports::Asked noted{runner.now(), request.known};
+    for (const std::size_t index : asked) {
+      const wire::NameSearch& search = request.searches.emplace_back(partitions[index].search);
+      noted.searched.emplace_back(search.partition, search.version);
+    }
+    auto on_reply = [&runner, collector, reports, node, asked = std::move(asked),
+                     noted = std::move(noted)](Result<wire::FindNamesReply> reply) {
       --collector->awaited;
-      if (reply && collector->then) collector->add(entry.first, entry.second, *std::move(reply), runner.ring());
-      collector->finish_if_decided();
-    });
+      if (reply) reports->add(node, noted, *reply);
+      if (reply && collector->then) collector->add(node, asked, *std::move(reply), runner.ring());
+      collector->finish_if_decided(runner);
+    };
+    runner.ask(node, std::move(request), std::move(on_reply));
   }
-  runner.after(minority_timeout, [collector] {
-    collector->is_late = true;
-    collector->finish_if_decided();
-  });
 }
 
 }  // namespace starling::feed

@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <memory>
+#include <set>
 #include <vector>
 
-#include "sites/local/local_site.hpp"
+#include "feed/replica_reports.hpp"
+#include "sites/runner/runner.hpp"
 #include "wire/changes.hpp"
 
 namespace starling::feed {
@@ -37,17 +39,21 @@ struct PartitionNames {
 
 struct NameRound {
   std::vector<PartitionNames> partitions;       ///< one for each search
-  std::map<NodeId, std::uint64_t> stamps{};     ///< of the nodes that have answered, for Feed::await_write()
+  std::set<NodeId> heard{};                     ///< the nodes that have answered
   std::uint64_t highest_round{};                ///< of these nodes
   std::uint64_t running_since_ms = UINT64_MAX;  ///< the earliest that one of them knows
 };
 
 /// Runs each search at all replicas of its partition, with one message per node. A majority's answers are enough,
 /// unless only the others can tell whether the position is still valid. Those are awaited briefly.
-void find_names(sites::Runner& runner, std::vector<wire::NameSearch> searches, const wire::ChangeFilter& filter,
+///
+/// A majority of each of the `checked` partitions only has to tell what has changed. All replies go into `reports`,
+/// also the late ones.
+void find_names(sites::Runner& runner, std::vector<wire::NameSearch> searches, std::vector<PartitionId> checked,
+                const wire::ChangeFilter& filter, std::shared_ptr<ReplicaReports> reports,
                 std::function<void(NameRound)> then);
 
-/// Has this node answer those searches from its own replicas.
-void serve_names(sites::LocalSite& local, std::function<std::uint64_t()> highest_round);
+/// Returns whether a majority of the partition's replicas is among these nodes.
+bool has_majority(const std::set<NodeId>& nodes, PartitionId partition, const ring::Ring& ring);
 
 }  // namespace starling::feed

@@ -1,10 +1,9 @@
-// A replica's side of find_names().
+#include "feed/name_source.hpp"
+
 #include <algorithm>
 #include <deque>
 #include <memory>
 #include <utility>
-
-#include "feed/name_round.hpp"
 
 namespace starling::feed {
 
@@ -12,6 +11,10 @@ namespace {
 
 /// Without a cache, each search walks a part of its partition. Those that have not begun by then are postponed.
 constexpr Duration search_time = 250ms;
+/// Writes are published to the readers of other buckets after this time, or sooner if there are many.
+constexpr Duration publish_interval = 10s;
+constexpr Duration busy_publish_interval = 2s;
+constexpr std::uint64_t many_writes = 500;
 
 Result<storage::FindChanged::Partition> command_for(wire::NameSearch search, const ring::Ring& ring, NodeId self) {
   const PartitionId partition = search.partition;
@@ -68,33 +71,83 @@ void continue_search(sites::Runner& runner, const std::shared_ptr<LocalSearch>& 
 
 }  // namespace
 
-void serve_names(sites::LocalSite& local, std::function<std::uint64_t()> highest_round) {
-  local.runner().serve<wire::FindNames>(
-      [&local, highest_round = std::move(highest_round)](NodeId, wire::FindNames request,
-                                                         sites::Callback<wire::FindNamesReply> then) {
-        sites::Runner& runner = local.runner();
-        const auto finish = [highest_round, then = std::move(then)](Result<wire::FindNamesReply> reply) {
-          if (reply) reply->highest_round = highest_round();
-          then(std::move(reply));
-        };
-        auto& [registers_only, only_listed, buckets] = request.filter;
-        std::ranges::sort(buckets);
-        LocalSearch search{
-            .then = finish,
-            .ends = runner.now() + search_time,
-            .rest = {{}, registers_only, only_listed, std::move(buckets)},
-            .reply = {.write_stamp = local.write_stamp(registers_only), .running_since_ms = local.running_since_ms()}};
-        search.reply.partitions.resize(request.searches.size());
-        for (std::size_t i = 0; i < request.searches.size(); ++i) {
-          if (auto command = command_for(std::move(request.searches[i]), runner.ring(), runner.self())) {
-            search.rest.partitions.push_back(*std::move(command));
-            search.places.push_back(i);
-          } else {
-            search.reply.partitions[i].error = std::move(command.error());
-          }
-        }
-        continue_search(runner, std::make_shared<LocalSearch>(std::move(search)));
-      });
+NameSource::NameSource(sites::LocalSite& local, std::function<std::uint64_t()> highest_round)
+    : local_(local), highest_round_(std::move(highest_round)) {
+  runner_.serve<wire::FindNames>(std::bind_front(&NameSource::on_request, this));
+}
+
+wire::FindNamesReply NameSource::reply_for(const WriteScope& scope, std::uint64_t known) const {
+  return {.write_stamp = local_.writes().stamp(),
+          .highest_round = highest_round_(),
+          .running_since_ms = local_.running_since_ms(),
+          .changed = wire::ChangedPartitions{
+              {runner_.boot_nonce(), writes_.count()}, runner_.ring().epoch(), writes_.after(known, scope)}};
+}
+
+void NameSource::on_request(NodeId, wire::FindNames request, sites::Callback<wire::FindNamesReply> then) {
+  const WriteScope scope = WriteScope::of(request.filter);
+  const bool knows_boot = request.known.boot == runner_.boot_nonce();
+  wire::FindNamesReply reply = reply_for(scope, knows_boot ? request.known.count : 0);
+  if (request.wait > Duration() && request.searches.empty() && knows_boot && reply.changed->partitions.empty()) {
+    const Instant ends = runner_.now() + std::min(request.wait, sites::write_wait_max);
+    return waiters_[scope].push_back({request.known.count, ends, std::move(then)});
+  }
+
+  const auto finish = [this, then = std::move(then)](Result<wire::FindNamesReply> found) {
+    if (found) found->highest_round = highest_round_();
+    then(std::move(found));
+  };
+  auto& [registers_only, only_listed, buckets] = request.filter;
+  std::ranges::sort(buckets);
+  LocalSearch search{.then = finish,
+                     .ends = runner_.now() + search_time,
+                     .rest = {{}, registers_only, only_listed, std::move(buckets)},
+                     .reply = std::move(reply)};
+  search.reply.partitions.resize(request.searches.size());
+  for (std::size_t i = 0; i < request.searches.size(); ++i) {
+    if (auto command = command_for(std::move(request.searches[i]), runner_.ring(), runner_.self())) {
+      search.rest.partitions.push_back(*std::move(command));
+      search.places.push_back(i);
+    } else {
+      search.reply.partitions[i].error = std::move(command.error());
+    }
+  }
+  continue_search(runner_, std::make_shared<LocalSearch>(std::move(search)));
+}
+
+bool NameSource::count(std::span<const storage::Written> writes) {
+  bool must_wake = false;
+  for (const storage::Written& written : writes) {
+    writes_.add(written);
+    const auto is_concerned = [&](const WriteScope& scope) {
+      return scope.includes(written.kind, written.bucket) && waiters_.contains(scope);
+    };
+    must_wake = must_wake || written.kind == storage::Written::Kind::unknown || is_concerned({false, written.bucket}) ||
+                is_concerned({true, written.bucket}) || is_concerned({false}) || is_concerned({true});
+  }
+  return must_wake;
+}
+
+void NameSource::wake() {
+  for (auto& [scope, waiters] : waiters_) {
+    // The scope has not changed between the arrivals of its waiters, so the last one speaks for all.
+    const bool has_changed = !writes_.after(waiters.back().known, scope).empty();
+    std::erase_if(waiters, [&](const Waiter& waiter) {
+      if (!has_changed && runner_.now() < waiter.ends) return false;
+      waiter.then(reply_for(scope, waiter.known));
+      return true;
+    });
+  }
+  std::erase_if(waiters_, [](const auto& entry) { return entry.second.empty(); });
+}
+
+void NameSource::poll() {
+  const Duration interval = writes_.unpublished() < many_writes ? publish_interval : busy_publish_interval;
+  if (writes_.unpublished() == 0 || runner_.now() >= published_at_ + interval) {
+    if (writes_.unpublished() > 0) writes_.publish();
+    published_at_ = runner_.now();
+  }
+  wake();
 }
 
 }  // namespace starling::feed

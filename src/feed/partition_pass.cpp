@@ -56,6 +56,7 @@ bool PartitionPass::check(const PartitionNames& names, const port::View& view) {
                                                       names.majority, names.replicas, id.value)};
     return false;
   }
+  was_searched = true;
   const LineageId lineage = view.ring.lineages().empty() ? LineageId{} : view.ring.lineages().back();
   const bool lacks_deletes = names.answers.front().lacks_deletes && !planted(Bug::feed_ignores_reaping);
   const auto holders = static_cast<std::size_t>(std::ranges::count_if(names.answers, &ReplicaNames::holds_unsettled));
@@ -67,6 +68,12 @@ bool PartitionPass::check(const PartitionNames& names, const port::View& view) {
                                      .holds_unsettled = holders >= names.majority});
   if (cause) error = expired(*cause);
   return !cause;
+}
+
+void PartitionPass::end_unchanged() {
+  ensure(!is_over() && !has_backlog(), "only a position between two passes can be unchanged");
+  has_ended_ = is_current_ = true;
+  has_advanced = position.is_behind;  // which ends now
 }
 
 void PartitionPass::skip_to_now(const PartitionNames& names) { advance({.seen = names.seen_by_majority()}); }

@@ -31,6 +31,8 @@ class PartitionPass {
   /// Checks the position against the answers to search(). Returns false and sets `error` if it cannot advance.
   bool check(const PartitionNames& names, const port::View& view);
 
+  /// Ends the pass without a search (ReplicaReports::is_unchanged()).
+  void end_unchanged();
   /// Skips the writes that a majority has.
   void skip_to_now(const PartitionNames& names);
   /// Begins the first pass without delivering a key. Every later delete is then delivered by the second.
@@ -55,6 +57,7 @@ class PartitionPass {
   bool was_first_pass = position.first_pass;
   bool was_new = position.is_new();
   bool has_advanced{};
+  bool was_searched{};  ///< otherwise `position` is as it was
 
  private:
   Bytes last_key() const;

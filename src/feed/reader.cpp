@@ -6,6 +6,8 @@
 #include <span>
 #include <utility>
 
+#include "sites/replicas/survey.hpp"
+
 namespace starling::feed {
 
 namespace {
@@ -28,22 +30,18 @@ std::size_t size_of(const port::KeyState& state) {
 class BatchReader : public std::enable_shared_from_this<BatchReader> {
  public:
   BatchReader(sites::Runner& runner, std::vector<PartitionPass> partitions, ReadOptions options,
-              std::function<void(Batch)> then)
+              std::shared_ptr<ReplicaReports> reports, std::function<void(Batch)> then)
       : runner_(runner),
         options_(std::move(options)),
+        reports_(std::move(reports)),
         then_(std::move(then)),
         batch_{std::move(partitions), runner.view().time.earliest.unix_ms, runner.ring().epoch()} {}
 
-  void search() {
-    std::vector<PartitionPass*> passes;
-    std::vector<wire::NameSearch> searches;
-    for (const auto& [pass, names_max] : plan()) {
-      passes.push_back(pass);
-      searches.push_back(pass->search(static_cast<std::uint32_t>(names_max), runner_.ring()));
-    }
-    if (searches.empty()) return then_(std::move(batch_));
-    find_names(runner_, std::move(searches), options_.filter,
-               [self = shared_from_this(), passes](NameRound round) { self->on_names(passes, std::move(round)); });
+  /// The first round also confirms that the partitions which seem unchanged still are.
+  void begin() {
+    for (PartitionPass& pass : batch_.partitions)
+      if (!pass.error && reports_->is_unchanged(pass.id, pass.position, runner_.view())) unchanged_.push_back(&pass);
+    search();
   }
 
  private:
@@ -56,6 +54,20 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
     NamedPage page;
     Result<port::StatesReply> read{};
   };
+
+  void search() {
+    std::vector<PartitionPass*> passes;
+    std::vector<wire::NameSearch> searches;
+    for (const auto& [pass, names_max] : plan()) {
+      passes.push_back(pass);
+      searches.push_back(pass->search(static_cast<std::uint32_t>(names_max), runner_.ring()));
+    }
+    if (searches.empty() && unchanged_.empty()) return then_(std::move(batch_));
+    std::vector<PartitionId> checked;
+    for (const PartitionPass* pass : unchanged_) checked.push_back(pass->id);
+    find_names(runner_, std::move(searches), std::move(checked), options_.filter, reports_,
+               [self = shared_from_this(), passes](NameRound round) { self->on_names(passes, std::move(round)); });
+  }
 
   bool is_full() const { return changes_left_ == 0 || bytes_left_ == 0; }
   bool is_late() const { return runner_.now() >= ends_; }
@@ -75,7 +87,12 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
     const std::size_t share = std::min(changes_left_ / backlogs + 1, format::scan_ranges_max);
     std::vector<PlannedSearch> planned;
     if (is_late()) return planned;
+    auto next_unchanged = unchanged_.begin();
     for (PartitionPass& pass : batch_.partitions) {
+      if (next_unchanged != unchanged_.end() && *next_unchanged == &pass) {
+        ++next_unchanged;
+        continue;
+      }
       const bool starts = pass.position.is_new() && !pass.error;
       if (starts && options_.start != Start::skip && loading++ >= backlogs_max) continue;
       if (!may_deliver(pass)) {
@@ -91,7 +108,14 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
   }
 
   void on_names(const std::vector<PartitionPass*>& passes, NameRound round) {
-    batch_.stamps.merge(round.stamps);  // the earlier stamp stays, so that no write goes unnoticed
+    for (PartitionPass* pass : std::exchange(unchanged_, {})) {
+      if (reports_->is_unchanged(pass->id, pass->position, runner_.view(), began_)) {
+        pass->end_unchanged();
+      } else if (!has_majority(round.heard, pass->id, runner_.ring())) {
+        const auto replicas = runner_.ring().preference_list(pass->id);
+        pass->check({.replicas = replicas.size(), .majority = sites::majority_of(replicas)}, runner_.view());
+      }
+    }
     batch_.version_max = std::max(batch_.version_max, round.highest_round);
     batch_.running_since_ms = std::min(batch_.running_since_ms, round.running_since_ms);
     bool awaits_ring = false;
@@ -159,9 +183,12 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
 
   sites::Runner& runner_;
   ReadOptions options_;
+  std::shared_ptr<ReplicaReports> reports_;
   std::function<void(Batch)> then_;
   Batch batch_;
-  Instant ends_ = runner_.now() + read_time;
+  Instant began_ = runner_.now();
+  Instant ends_ = began_ + read_time;
+  std::vector<PartitionPass*> unchanged_;  ///< in the order of the batch; left out of the first search
   std::size_t changes_left_ = options_.changes_max;
   std::size_t bytes_left_ = options_.bytes_max;
   std::deque<Unread> unread_;
@@ -172,8 +199,8 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
 }  // namespace
 
 void read_changes(sites::Runner& runner, std::vector<PartitionPass> partitions, const ReadOptions& options,
-                  std::function<void(Batch)> then) {
-  std::make_shared<BatchReader>(runner, std::move(partitions), options, std::move(then))->search();
+                  std::shared_ptr<ReplicaReports> reports, std::function<void(Batch)> then) {
+  std::make_shared<BatchReader>(runner, std::move(partitions), options, std::move(reports), std::move(then))->begin();
 }
 
 }  // namespace starling::feed

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <memory>
 #include <vector>
 
 #include "feed/partition_pass.hpp"
@@ -33,14 +33,13 @@ struct Batch {
   std::vector<PartitionPass> partitions;
   std::uint64_t time_ms{};                      ///< had passed when the read began
   Epoch epoch{};                                ///< of the ring then
-  std::map<NodeId, std::uint64_t> stamps{};     ///< for Feed::await_write()
   std::uint64_t version_max{};                  ///< as in wire::SiteChangesReply
   std::uint64_t running_since_ms = UINT64_MAX;  ///< as in NameRound
 };
 
 /// Reads changes until each partition has ended a pass, the reply is full, or about a second has gone by. Earlier
-/// partitions have priority. It does not wait for writes.
+/// partitions have priority. It does not wait for writes, and searches only where `reports` allows for a change.
 void read_changes(sites::Runner& runner, std::vector<PartitionPass> partitions, const ReadOptions& options,
-                  std::function<void(Batch)> then);
+                  std::shared_ptr<ReplicaReports> reports, std::function<void(Batch)> then);
 
 }  // namespace starling::feed

@@ -6,33 +6,22 @@
 #include <iterator>
 #include <utility>
 
-#include "feed/name_round.hpp"
-#include "feed/reader.hpp"
-
 namespace starling::feed {
 
 namespace {
 
-constexpr std::size_t polls_max = 256;
 constexpr Duration poll_timeout = 30s;
-/// A search visits every partition, so a reader that has caught up lets writes gather for this long.
-constexpr Duration search_interval = 50ms;
-/// An idle reader searches this often. It thus follows ring changes, and passes the writes that do not wake it.
-constexpr Duration idle_search_interval = 2s;
 constexpr Duration confirm_interval = 1s;
+
+bool is_start(const port::FeedRequest& request) { return request.position.empty() && request.position_token.empty(); }
 
 ReadOptions options_of(const port::FeedRequest& request) {
   // A reader without a position has an empty copy, so it needs no deletes of an earlier attempt.
-  const Start start = request.from_now ? Start::skip : request.position.empty() ? Start::deliver : Start::open;
+  const Start start = request.from_now ? Start::skip : is_start(request) ? Start::deliver : Start::open;
   ReadOptions options{.start = start, .names_only = request.names_only};
   if (request.bucket != port::every_bucket) options.filter = {.only_listed = true, .buckets = {request.bucket}};
   if (request.limit != 0) options.changes_max = std::min(request.limit, options.changes_max);
   return options;
-}
-
-/// Returns whether a reply would tell the reader nothing that it waits for.
-bool is_idle(const PartitionPass& pass) {
-  return pass.changes.empty() && pass.is_current() && !pass.was_first_pass && !pass.position.is_behind;
 }
 
 /// Moves the batch into a reply, and `position` behind it. A partition that fails does not hold up the changes of the
@@ -41,16 +30,18 @@ Result<port::FeedReply> take_batch(Batch batch, Position& position) {
   port::FeedReply reply;
   std::optional<Error> error;
   const auto was_passed_over = [](const PartitionPass& pass) {
-    return !pass.has_advanced && !pass.was_new && !pass.error;
+    return !pass.has_advanced && !pass.was_new && !pass.is_over();
   };
   if (const auto next = std::ranges::find_if(batch.partitions, was_passed_over); next != batch.partitions.end())
-    position.first = next->id.value;
+    position.first = static_cast<std::uint32_t>(position.share.index_of(next->id));
   for (PartitionPass& pass : batch.partitions) {
     if (pass.error && pass.error->code == ErrorCode::position_expired) return std::unexpected(*pass.error);
     if (pass.error) error = pass.error;
     reply.more |= !pass.is_current();
+    const auto index = static_cast<std::uint32_t>(position.share.index_of(pass.id));
+    if (pass.was_searched || pass.position.is_behind == pass.is_current()) position.encoded.outdated.push_back(index);
     pass.position.is_behind = !pass.is_current();
-    position.partitions[pass.id.value] = std::move(pass.position);
+    position.partitions[index] = std::move(pass.position);
     std::ranges::move(pass.changes, std::back_inserter(reply.changes));
   }
   if (error && reply.changes.empty()) return std::unexpected(*error);
@@ -72,28 +63,12 @@ coordinator::KnownBaselines known_baselines(const port::View& view) { return {vi
 
 }  // namespace
 
-/// A request that waits for changes.
-struct Service::Poll {
-  ReadOptions options;
-  Instant deadline;
-  std::vector<PartitionPass> partitions{};  ///< for the next read
-  sites::Callback<Batch> reply{};
-  std::function<void(std::uint64_t time_ms)> on_idle{};  ///< the reader's own position still had all writes then
-};
-
 Service::Service(sites::LocalSite& local, const Secret& secret, std::function<std::uint64_t()> highest_round)
-    : local_(local), secret_(secret) {
-  serve_names(local_, std::move(highest_round));
+    : local_(local), secret_(secret), names_(local, std::move(highest_round)) {
   local_.serve_sites<wire::SiteChanges>([this](const sites::Caller& caller, wire::SiteChanges request,
                                                const sites::Callback<wire::SiteChangesReply>& reply) {
     on_site(caller.site, std::move(request), reply);
   });
-}
-
-Result<> Service::admit() const {
-  if (polls_.size() < polls_max) return ring::check_upgraded(runner_.ring().policy(), ring::Feature::change_feed);
-  return fail(ErrorCode::overloaded,
-              fmt::format("this node serves {} requests of the feed already: ask another node", polls_max));
 }
 
 Result<> Service::check_consumer(const port::FeedRequest& request) const {
@@ -108,65 +83,119 @@ Result<> Service::check_consumer(const port::FeedRequest& request) const {
   if (request.requester && !consumer->user.empty() && consumer->user != request.requester->name)
     return fail(ErrorCode::denied,
                 fmt::format("the consumer {} belongs to another user: log in as that user, or add another", name));
+  if (!consumer->buckets.empty() && !consumer->buckets.contains(request.bucket))
+    return fail(ErrorCode::invalid,
+                fmt::format("the consumer {} keeps the deletes of other buckets: name one of those that 'kvcli feed "
+                            "list' shows, or add another consumer",
+                            name));
   if (consumer->paused)
     return fail(ErrorCode::denied, fmt::format("the consumer {0} is suspended: run 'kvcli link resume {0}'", name));
   return {};
 }
 
-Bytes Service::scope_of(BytesView bucket) const {
-  return fmt::format("{} bucket {}", runner_.ring().cluster().value, bucket);
+Result<> Service::admit(const port::FeedRequest& request, const Poll::Account& account) {
+  const ring::Ring& ring = runner_.ring();
+  const auto& feature = request.share == port::FeedShare() ? ring::Feature::change_feed : ring::Feature::feed_segments;
+  if (auto upgraded = ring::check_upgraded(ring.policy(), feature); !upgraded) return upgraded;
+  ensure(request.share.worker < request.share.workers, "the gateway checks the number of a worker");
+  if (request.share.workers > ring.partitions())
+    return fail(ErrorCode::invalid,
+                fmt::format("this cluster has {} partitions, so there can be no more workers", ring.partitions()));
+  return check_consumer(request).and_then([&] { return polls_.admit(account); });
 }
 
-Bytes Service::scope_of(PartitionId partition) const {
-  return fmt::format("{} partition {}", runner_.ring().cluster().value, partition.value);
+PositionCodec Service::codec_of(BytesView bucket) const {
+  return {fmt::format("{} bucket {}", runner_.ring().cluster().value, bucket), secret_};
 }
 
-Result<Position> Service::position_of(const port::FeedRequest& request) const {
-  if (auto admitted = admit(); !admitted) return std::unexpected(admitted.error());
-  if (auto known = check_consumer(request); !known) return std::unexpected(known.error());
-  if (request.position.empty()) return Position{std::vector<WatchPosition>(runner_.ring().partitions())};
-  return decode(request.position, scope_of(request.bucket), secret_, known_baselines(runner_.view()));
+PositionCodec Service::codec_of(PartitionId partition) const {
+  return {fmt::format("{} partition {}", runner_.ring().cluster().value, partition.value), secret_};
+}
+
+Result<std::optional<Position>> Service::position_of(const port::FeedRequest& request) {
+  const std::uint32_t partitions = runner_.ring().partitions();
+  std::optional<Position> position;
+  if (!request.position_token.empty()) {
+    position = positions_.take(request.position_token, request.bucket);
+    if (!position) return position;
+  } else if (request.position.empty()) {
+    return Position{.partitions = std::vector<WatchPosition>(request.share.size(partitions)), .share = request.share};
+  } else {
+    const PositionCodec codec = codec_of(request.bucket);
+    const Mac token = codec.token_of(request.position);
+    position = positions_.take(Bytes(token.begin(), token.end()), request.bucket);
+    auto decoded = position ? *std::move(position) : codec.decode(request.position, known_baselines(runner_.view()));
+    if (!decoded) return std::unexpected(std::move(decoded.error()));
+    position = *std::move(decoded);
+  }
+  ensure(position->partitions.size() == position->share.size(partitions), "a cluster keeps its number of partitions");
+  if (!position->share.includes(request.share))
+    return fail(ErrorCode::invalid,
+                fmt::format("the position is that of worker {} of {}: read as that worker, or begin without a position",
+                            position->share.worker, position->share.workers));
+  position->narrow(request.share, partitions);
+  return position;
+}
+
+void Service::set_position(port::FeedReply& reply, Position position, const port::FeedRequest& request) {
+  const PositionCodec codec = codec_of(request.bucket);
+  if (!runner_.ring().policy().allows(ring::Feature::feed_segments)) {
+    reply.position = codec.encode(position);
+    return;
+  }
+  auto [bytes, appends] = codec.encode_segment(position, !request.position_token.empty());
+  reply.position = std::move(bytes);
+  reply.appends = appends;
+  reply.token.assign(position.encoded.token.begin(), position.encoded.token.end());
+  positions_.add(request.bucket, std::move(position), runner_.now());
 }
 
 void Service::on_client(port::ClientToken client, port::FeedRequest request) {
   const auto refuse = [this, client](const Error& error) { runner_.out().answer(client, port::Failure{error}); };
-  auto decoded = position_of(request);
-  if (!decoded) return refuse(decoded.error());
-  const auto position = std::make_shared<Position>(*std::move(decoded));
-  const std::uint32_t partitions = runner_.ring().partitions();
-  ensure(position->partitions.size() == partitions, "a cluster keeps its number of partitions");
+  // Without logins, the name of a consumer is all that tells one team from another.
+  Poll poll{.account = {.name = request.requester ? request.requester->name : "consumer " + request.consumer},
+            .options = options_of(request),
+            .deadline = runner_.now() + request.timeout.value_or(poll_timeout),
+            .client = client};
+  if (auto admitted = admit(request, poll.account); !admitted) return refuse(admitted.error());
+  auto found = position_of(request);
+  if (!found) return refuse(found.error());
+  if (!*found) return runner_.out().answer(client, port::FeedReply{.more = true, .appends = true});
+  const auto position = std::make_shared<Position>(**std::move(found));
   auto latest = ConflictRules::latest_buckets(runner_.ring().policy());
   if (position->rules.digest_of(latest) != position->rules.digest)
     return refuse(expired("a bucket resolves conflicts differently now"));
 
   const WallTime now = runner_.view().time.earliest;
-  Poll poll{options_of(request), runner_.now() + request.timeout.value_or(poll_timeout)};
-  for (std::uint32_t i = 0; i < partitions; ++i) {
-    const PartitionId partition{static_cast<std::uint16_t>((position->first + i) % partitions)};
-    poll.partitions.emplace_back(partition, position->partitions[partition.value]);
+  const Instant not_before = runner_.now() + pause_for(*position, now);
+  const std::uint64_t delivered_ms = is_start(request) ? now.unix_ms : position->delivered_ms;
+  request.position = {};
+  if (!request.consumer.empty()) poll.on_idle = confirm(request, *position, delivered_ms);
+  const std::size_t count = position->partitions.size();
+  poll.partitions.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::size_t index = (position->first + i) % count;
+    poll.partitions.emplace_back(position->share.partition(index), std::move(position->partitions[index]));
   }
-  if (!request.consumer.empty()) {
-    confirm(request.consumer, *position, request.position.empty() ? now.unix_ms : position->delivered_ms);
-    poll.on_idle = [this, position, name = request.consumer](std::uint64_t time_ms) {
-      confirm(name, *position, time_ms);
-    };
-  }
-  poll.reply = [=, this, latest = std::move(latest), bucket = request.bucket,
-                from_now = request.from_now](Result<Batch> batch) {
+  poll.reply = [=, this, latest = std::move(latest), request = std::move(request)](Result<Batch> batch) {
     auto reply = batch ? take_batch(*std::move(batch), *position) : std::unexpected(batch.error());
     if (!reply) return refuse(reply.error());
-    if (from_now && reply->more) return refuse({ErrorCode::timed_out, "too few replicas answered in time"});
+    if (request.from_now && reply->more) return refuse({ErrorCode::timed_out, "too few replicas answered in time"});
     position->rules.digest = position->rules.digest_of(latest);  // the next request notices a change meanwhile
-    reply->position = encode(*position, scope_of(bucket), secret_);
+    set_position(*reply, std::move(*position), request);
     runner_.out().answer(client, *std::move(reply));
   };
-  start(std::move(poll), pause_for(*position, now));
+  polls_.start(std::move(poll), not_before);
 }
 
 void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Callback<wire::SiteChangesReply>& reply) {
-  if (auto admitted = admit(); !admitted) return reply(std::unexpected(admitted.error()));
-  Poll poll{{.filter = request.filter, .receipts = true, .all_deletes = true},
-            runner_.now() + std::min(request.wait, poll_timeout)};
+  Poll poll{.account = {.is_site = true, .name = to_string(site)},
+            .options = {.filter = request.filter, .receipts = true, .all_deletes = true},
+            .deadline = runner_.now() + std::min(request.wait, poll_timeout)};
+  const auto admitted = ring::check_upgraded(runner_.ring().policy(), ring::Feature::change_feed).and_then([&] {
+    return polls_.admit(poll.account);
+  });
+  if (!admitted) return reply(std::unexpected(admitted.error()));
   if (request.bytes_max != 0) poll.options.bytes_max = std::min(request.bytes_max, poll.options.bytes_max);
   std::vector<bool> is_named(runner_.ring().partitions());
   for (const auto& [partition, bytes] : request.partitions) {
@@ -174,7 +203,7 @@ void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Ca
       return reply(fail(ErrorCode::malformed, "a request for changes names a partition twice, or an unknown one"));
     is_named[partition.value] = true;
     Result<Position> position = Position{{WatchPosition{}}};
-    if (!bytes.empty()) position = decode(bytes, scope_of(partition), secret_, known_baselines(runner_.view()));
+    if (!bytes.empty()) position = codec_of(partition).decode(bytes, known_baselines(runner_.view()));
     if (!position && position.error().code == ErrorCode::not_ready) return reply(std::unexpected(position.error()));
     poll.partitions.emplace_back(partition, position ? position->partitions.front() : WatchPosition{});
     if (!position) poll.partitions.back().error = expired("its position is of another cluster");
@@ -185,7 +214,7 @@ void Service::on_site(ClusterId site, wire::SiteChanges request, const sites::Ca
     news.has_kept_deletes = !local_.progress().was_suspended(site);
     reply(std::move(news));
   };
-  start(std::move(poll), {});
+  polls_.start(std::move(poll), runner_.now());
 }
 
 wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChanges& request) const {
@@ -199,9 +228,9 @@ wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChang
                                 .first_pass = pass.was_first_pass,
                                 .reached = pass.position.reached,
                                 .behind = !pass.is_current()};
-    if (pass.has_advanced && !pass.error) {
+    if ((pass.has_advanced || (pass.was_searched && pass.is_current())) && !pass.error) {
       pass.position.is_behind = news.behind;
-      news.position = encode(Position{{std::move(pass.position)}}, scope_of(pass.id), secret_);
+      news.position = codec_of(pass.id).encode(Position{{std::move(pass.position)}});
       if (news.position == request.partitions[i].position) news.position.clear();
       for (port::KeyState& state : pass.changes)
         news.changes.push_back({std::move(state.key.bytes), state.deleted, std::move(state.values),
@@ -212,57 +241,41 @@ wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChang
   return reply;
 }
 
-void Service::start(Poll poll, Duration delay) {
-  polls_.emplace(++last_poll_, std::make_shared<Poll>(std::move(poll)));
-  runner_.after(delay, [this, number = last_poll_] { read(number); });
+void Service::poll() {
+  names_.poll();
+  polls_.poll();
+  positions_.evict(runner_.now());
 }
 
-void Service::read(std::uint64_t number) {
-  if (!polls_.contains(number)) return;
-  Poll& poll = *polls_.at(number);
-  read_changes(runner_, std::exchange(poll.partitions, {}), poll.options,
-               [this, number, began = runner_.now()](Batch batch) { on_batch(number, std::move(batch), began); });
-}
+void Service::on_stop() { polls_.fail_all({ErrorCode::not_ready, "this node is stopping; ask another node"}); }
 
-void Service::on_batch(std::uint64_t number, Batch batch, Instant began) {
-  if (!polls_.contains(number)) return;
-  const std::shared_ptr<Poll> poll = polls_.at(number);
-  const bool has_news = !std::ranges::all_of(batch.partitions, is_idle);
-  if (!has_news && poll->on_idle) poll->on_idle(batch.time_ms);
-  if (has_news || std::max(runner_.now(), began + search_interval) >= poll->deadline) {
-    polls_.erase(number);
-    return poll->reply(std::move(batch));
-  }
-  for (PartitionPass& pass : batch.partitions) poll->partitions.emplace_back(pass.id, std::move(pass.position));
-  // A majority of each partition has answered, so the next done write changes one of the stamps.
-  const auto read_again = [this, number, began] {
-    runner_.after(std::max(began + search_interval - runner_.now(), Duration()), [this, number] { read(number); });
-  };
-  local_.await_write(batch.stamps, std::min(poll->deadline - runner_.now(), idle_search_interval), read_again,
-                     poll->options.filter.registers_only);
-}
-
-void Service::on_stop() {
-  for (const auto& [number, poll] : std::exchange(polls_, {}))
-    poll->reply(fail(ErrorCode::not_ready, "this node is stopping; ask another node"));
-}
-
-void Service::confirm(const std::string& consumer, const Position& position, std::uint64_t delivered_ms) {
-  std::vector<wire::Confirmation> confirmations;
+std::function<Result<>(std::uint64_t)> Service::confirm(const port::FeedRequest& request, const Position& position,
+                                                        std::uint64_t delivered_ms) {
+  const auto confirmations = std::make_shared<std::vector<wire::Confirmation>>();
+  confirmations->reserve(position.partitions.size());
   for (std::size_t i = 0; i < position.partitions.size(); ++i)
-    confirmations.push_back({PartitionId{static_cast<std::uint16_t>(i)}, position.partitions[i].covered, delivered_ms});
-  const bool is_first = unsent_.insert_or_assign(consumer, std::move(confirmations)).second;
-  if (is_first) send_confirmations(consumer);
+    confirmations->push_back({position.share.partition(i), position.partitions[i].covered});
+  auto confirm_at = [this, request, confirmations](std::uint64_t time_ms) -> Result<> {
+    if (auto allowed = check_consumer(request); !allowed) return allowed;
+    for (wire::Confirmation& confirmation : *confirmations) confirmation.delivered_ms = time_ms;
+    const bool has_buckets = !runner_.ring().policy().sites.find_consumer(request.consumer)->buckets.empty();
+    const Confirmer reader{request.consumer, has_buckets ? std::optional(request.bucket) : std::nullopt, request.share};
+    if (unsent_.insert_or_assign(reader, confirmations).second) send_confirmations(reader);
+    return {};
+  };
+  const auto confirmed = confirm_at(delivered_ms);
+  ensure(confirmed.has_value(), "the consumer of an admitted request has been checked");
+  return confirm_at;
 }
 
-void Service::send_confirmations(const std::string& consumer) {
-  const auto confirmations = std::exchange(unsent_.at(consumer), {});
-  if (confirmations.empty()) {
-    unsent_.erase(consumer);
+void Service::send_confirmations(const Confirmer& reader) {
+  const auto confirmations = std::exchange(unsent_.at(reader), nullptr);
+  if (!confirmations) {
+    unsent_.erase(reader);
     return;
   }
-  local_.confirm(consumer, confirmations);
-  runner_.after(confirm_interval, [this, consumer] { send_confirmations(consumer); });
+  local_.confirm(reader.consumer, *confirmations, reader.bucket);
+  runner_.after(confirm_interval, [this, reader] { send_confirmations(reader); });
 }
 
 }  // namespace starling::feed

@@ -190,6 +190,9 @@ void send_watch(Task& task, auto request) {
   auto on_change = [&task, bucket = std::optional<Bytes>(named_bucket(request))](port::ClientReply&& reply) {
     if (auto allowed = task.guard().check_again(*task.call().method, bucket); !allowed)
       return task.fail(allowed.error());
+    if (const auto* failure = std::get_if<port::Failure>(&reply);
+        failure != nullptr && failure->error.message == port::feed_share_exceeded)
+      task.guard().note_limited("its share of the feed's waiting requests", task.call().method->name);
     const Budget& budget = task.gateway().budget;
     if (const std::size_t bytes = payload_of(reply); bytes > guaranteed_bytes && budget.used + bytes > budget.limit / 2)
       return task.fail({ErrorCode::overloaded, "this node is short of memory for the values of watches: watch again"});

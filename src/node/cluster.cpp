@@ -202,6 +202,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
 void Cluster::poll_sites(Instant now, port::Outbox& out) {
   run(now, out, [&] {
     local_site.runner().poll();
+    change_feed.poll();
     if (ready) sites.poll();
   });
   for (const NodeId peer : local_site.replica().take_peers_ahead()) repair.on_hint_refused(peer, view(now), out);

@@ -153,7 +153,10 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
   if (rooms.cluster) rooms.cluster->coordinator.set_disk_full(rooms.disk.full());
   if (rooms.cluster) rooms.cluster->slow_disks.on_stored(event, now);
   if (rooms.cluster) rooms.cluster->flow.on_stored(event, now);
-  if (rooms.cluster && event.answer && is_write(*event.answer)) signal_write(*rooms.cluster, event.ticket, *event.answer);
+  if (rooms.cluster && event.answer && is_write(*event.answer)) signal_write(*rooms.cluster, *event.answer);
+  if (auto& cluster = rooms.cluster; cluster && event.answer && event.answer->written)
+    if (cluster->change_feed.names().count(*event.answer->written))
+      cluster->run(now, out, [&] { cluster->change_feed.names().wake(); });
   if (event.ticket.room == port::Room::node)
     rooms.on_node_stored(event.ticket, event.answer, now, out);
   else if (event.ticket.room == port::Room::topology && event.ticket != topology::RingBook::save_ticket &&
@@ -168,15 +171,12 @@ void EventDispatch::operator()(port::StorageAnswered&& event) {
              out);
 }
 
-void EventDispatch::signal_write(Cluster& cluster, port::Ticket ticket, const storage::Answer& answer) const {
+void EventDispatch::signal_write(Cluster& cluster, const storage::Answer& answer) const {
   for_each_written_item(answer, [&](BytesView item) {
     cluster.replica.on_item_written(item, out);
     cluster.coordinator.on_item_written(item, now, out);
   });
-  using enum port::Room;
-  const bool may_be_register = ticket.room != coordinator && ticket.room != replica && ticket.room != feed;
-  if (cluster.local_site.writes().count(may_be_register))
-    cluster.run(now, out, [&] { cluster.local_site.writes().wake(may_be_register); });
+  if (cluster.local_site.writes().count()) cluster.run(now, out, [&] { cluster.local_site.writes().wake(); });
 }
 
 void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const {
@@ -215,6 +215,10 @@ void EventDispatch::operator()(port::ClientAsked&& event) {
 
 void EventDispatch::begin(port::ClientAsked&& event) const {
   std::visit(InquiryDispatch{rooms, event.token, event.wall, now, out}, std::move(event.request));
+}
+
+void EventDispatch::operator()(port::ClientGone&& event) {
+  if (auto& cluster = rooms.cluster) cluster->run(now, out, [&] { cluster->change_feed.on_client_gone(event.token); });
 }
 
 void EventDispatch::operator()(port::PeerConnected&& event) {

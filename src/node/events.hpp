@@ -24,6 +24,7 @@ struct EventDispatch {
   void operator()(port::StopAsked&& event);
   void operator()(port::SiteAnswer&& event);
   void operator()(port::ChunksSwept&& event);
+  void operator()(port::ClientGone&& event);
   /// Begins a request that has been admitted.
   void begin(port::ClientAsked&& event) const;
 
@@ -36,7 +37,7 @@ struct EventDispatch {
   void begin(port::MessageArrived&& event) const;
   void on_timer(Cluster& cluster, port::Ticket ticket) const;
   /// Wakes the watches and long polls that wait for the write.
-  void signal_write(Cluster& cluster, port::Ticket ticket, const storage::Answer& answer) const;
+  void signal_write(Cluster& cluster, const storage::Answer& answer) const;
   void on_stored(Cluster& cluster, port::Ticket ticket, Result<storage::Answer>&& answer) const;
 };
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.hpp"
@@ -16,6 +17,21 @@
 /// The requests of the change feed (part of port/client.hpp).
 namespace starling::port {
 
+/// The partitions that one of several workers reads: those whose number leaves `worker` when divided by `workers`.
+struct FeedShare {
+  std::uint32_t worker{};
+  std::uint32_t workers = 1;
+
+  bool includes(const FeedShare& other) const {
+    return other.workers % workers == 0 && other.worker % workers == worker;
+  }
+  /// Returns the number of its partitions, among so many.
+  std::size_t size(std::uint32_t partitions) const { return (partitions + workers - 1 - worker) / workers; }
+  PartitionId partition(std::size_t index) const { return {static_cast<std::uint16_t>(worker + index * workers)}; }
+  std::size_t index_of(PartitionId partition) const { return partition.value / workers; }
+  friend auto operator<=>(const FeedShare&, const FeedShare&) = default;
+};
+
 /// Waits until keys or items have writes that `position` does not cover, and returns their present states.
 struct FeedRequest {
   Bytes position{};  ///< empty: covers nothing
@@ -26,12 +42,20 @@ struct FeedRequest {
   std::uint32_t limit{};              ///< 0: as many as a page holds
   std::optional<Duration> timeout{};  ///< of the wait
   std::optional<ring::Requester> requester{};
+  Bytes position_token{};  ///< FeedReply::token of the last reply, in place of `position`
+  FeedShare share{};
 };
+
+/// The message of the `overloaded` for a reader whose user or consumer has too many requests waiting.
+inline constexpr std::string_view feed_share_exceeded =
+    "this node serves 256 requests of the feed already, and your readers have their share of them: ask another node, "
+    "or use fewer readers";
 
 /// A key of any kind as a client sees it. Most members are those of ScanReply::Item.
 struct KeyState {
   ring::Key key;
   bool deleted{};
+  bool expired{};  ///< with `deleted`, if the row still shows that
   std::vector<Bytes> values{};
   Bytes context{};
   std::vector<std::uint64_t> ttls_ms{};
@@ -45,7 +69,9 @@ struct KeyState {
 struct FeedReply {
   std::vector<KeyState> changes;
   Bytes position;
-  bool more{};  ///< the reader has not caught up
+  bool more{};     ///< the reader has not caught up
+  bool appends{};  ///< `position` is to be appended to the one for which the request's token stood
+  Bytes token{};   ///< stands for the position in the next request to this node; may be empty
 };
 
 /// Reads keys of one partition at a majority, and tells which writes the result reflects. Only the core asks this.

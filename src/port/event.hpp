@@ -72,6 +72,10 @@ struct ClientAsked {
   WallTime wall;
   Priority priority{};
 };
+/// The client of a FeedRequest has closed its connection, or at least its own direction. It still gets an answer.
+struct ClientGone {
+  ClientToken token;
+};
 /// A connection that can carry messages to `node`: its hello was accepted.
 struct PeerConnected {
   NodeId node;
@@ -102,7 +106,7 @@ struct ChunksSwept {
 
 /// No alias: what copies, moves and destroys any kind is compiled in event.cpp alone: a third less to build.
 struct Event : std::variant<MessageArrived, DatagramArrived, TimerElapsed, StorageAnswered, ClientAsked, PeerConnected,
-                            PeerDisconnected, SeedsResolved, StopAsked, SiteAnswer, ChunksSwept> {
+                            PeerDisconnected, SeedsResolved, StopAsked, SiteAnswer, ChunksSwept, ClientGone> {
   using variant::variant;
   Event();
   Event(const Event&);

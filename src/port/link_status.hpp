@@ -17,7 +17,7 @@ namespace starling::port {
 struct LinkStatus {
   enum class Direction : std::uint8_t { from, to, feed };
   /// The last that applies.
-  enum class State : std::uint8_t { running, behind, catching_up, down, suspended, refused, paused };
+  enum class State : std::uint8_t { running, behind, catching_up, absent, down, suspended, refused, paused };
 
   std::string name;
   Direction direction{};
@@ -38,6 +38,10 @@ struct LinkStatus {
   bool has_discarded{};
   std::string objection{};  ///< of its ring::DeferredResume
   wire::LinkReport own{};   ///< this node's share, for its metrics
+  // These three are only for a consumer of the feed.
+  std::set<Bytes> buckets{};
+  std::uint32_t partitions_unread{};
+  std::optional<std::uint64_t> last_read_ms{};  ///< the longest time since a partition was read, among those that were
 
   bool is_consumer() const { return direction != Direction::from; }
   /// Returns its name in messages.

@@ -23,8 +23,8 @@ bool is_closed_here(const ring::Sites& sites, ClusterId site) {
 
 // A confirmation replaces the last one, because a consumer may have been rolled back.
 void SiteProgress::confirm(const std::string& consumer, wire::Confirmation confirmation, Instant now,
-                           std::uint64_t now_ms) {
-  Confirmed& known = confirmations_[{consumer, confirmation.partition}];
+                           std::uint64_t now_ms, const std::optional<Bytes>& bucket) {
+  Confirmed& known = confirmations_[{confirmation.partition, consumer, bucket}];
   if (confirmation.delivered_ms >= known.copying_since_ms) {
     known.copied = std::exchange(known.copying, confirmation.seen);
     known.copying_since_ms = now_ms;
@@ -126,7 +126,7 @@ void SiteProgress::add_closing_dots(PartitionId partition, const causal::Seen& s
 void SiteProgress::on_ring(const ring::Ring& ring, NodeId self) {
   const ring::Sites& sites = ring.policy().sites;
   std::erase_if(confirmations_, [&](const auto& entry) {
-    const auto& [consumer, partition] = entry.first;
+    const auto& [partition, consumer, bucket] = entry.first;
     return sites.find_consumer(consumer) == nullptr || !ring.owns(self, partition);
   });
   std::erase_if(delivered_, [&](const auto& entry) {
@@ -140,9 +140,32 @@ void SiteProgress::on_ring(const ring::Ring& ring, NodeId self) {
   });
 }
 
+const SiteProgress::Confirmed* SiteProgress::find(const std::string& consumer, PartitionId partition,
+                                                  const std::optional<Bytes>& bucket) const {
+  const auto found = confirmations_.find(std::tie(partition, consumer, bucket));
+  return found != confirmations_.end() ? &found->second : nullptr;
+}
+
+const SiteProgress::Confirmed* SiteProgress::find_lowest(const ring::Consumer& consumer, PartitionId partition,
+                                                         const auto& rank) const {
+  if (consumer.buckets.empty()) return find(consumer.name, partition);
+  const Confirmed* lowest = nullptr;
+  for (const Bytes& bucket : consumer.buckets) {
+    const Confirmed* known = find(consumer.name, partition, bucket);
+    if (known == nullptr) return nullptr;
+    if (lowest == nullptr || rank(*known) < rank(*lowest)) lowest = known;
+  }
+  return lowest;
+}
+
 const wire::Confirmation* SiteProgress::confirmation(const std::string& consumer, PartitionId partition) const {
-  const auto found = confirmations_.find({consumer, partition});
-  return found != confirmations_.end() ? &found->second.last : nullptr;
+  const Confirmed* known = find(consumer, partition);
+  return known != nullptr ? &known->last : nullptr;
+}
+
+const wire::Confirmation* SiteProgress::confirmation(const ring::Consumer& consumer, PartitionId partition) const {
+  const Confirmed* known = find_lowest(consumer, partition, [](const Confirmed& one) { return one.last.delivered_ms; });
+  return known != nullptr ? &known->last : nullptr;
 }
 
 std::uint64_t SiteProgress::delivered_ms(ClusterId source, PartitionId partition) const {
@@ -150,26 +173,30 @@ std::uint64_t SiteProgress::delivered_ms(ClusterId source, PartitionId partition
   return found != delivered_.end() ? found->second.time_ms : 0;
 }
 
-std::vector<causal::Seen> SiteProgress::witnesses(const ring::Ring& ring, PartitionId partition) const {
-  std::vector<causal::Seen> all;
+std::vector<storage::Reap::Confirmed> SiteProgress::witnesses(const ring::Ring& ring, PartitionId partition) const {
+  std::vector<storage::Reap::Confirmed> all;
   for (const ring::Consumer& consumer : ring.policy().sites.consumers) {
     if (consumer.suspended || consumer.paused) continue;
-    const wire::Confirmation* confirmed = confirmation(consumer.name, partition);
-    all.push_back(confirmed != nullptr ? confirmed->seen : causal::Seen());
-    if (confirmed != nullptr && consumer.is_site() && ring.policy().sites.homes.has_home_at(ring.cluster()))
-      all.push_back(confirmations_.at({consumer.name, partition}).copied);
+    const auto add = [&](const std::optional<Bytes>& bucket) {
+      const Confirmed* known = find(consumer.name, partition, bucket);
+      all.push_back({known != nullptr ? known->last.seen : causal::Seen(), bucket});
+      if (known != nullptr && consumer.is_site() && ring.policy().sites.homes.has_home_at(ring.cluster()))
+        all.push_back({known->copied});
+    };
+    if (consumer.buckets.empty()) add(std::nullopt);
+    std::ranges::for_each(consumer.buckets, add);
   }
   return all;
 }
 
-std::optional<Instant> SiteProgress::heard_at(const std::string& consumer, PartitionId partition) const {
-  const auto found = confirmations_.find({consumer, partition});
-  return found != confirmations_.end() ? std::optional(found->second.heard_at) : std::nullopt;
+std::optional<Instant> SiteProgress::heard_at(const ring::Consumer& consumer, PartitionId partition) const {
+  const Confirmed* known = find_lowest(consumer, partition, [](const Confirmed& one) { return one.heard_at; });
+  return known != nullptr ? std::optional(known->heard_at) : std::nullopt;
 }
 
 std::uint64_t SiteProgress::contact_ms(const std::string& consumer, PartitionId partition) const {
-  const auto found = confirmations_.find({consumer, partition});
-  return found != confirmations_.end() ? found->second.contact_ms : 0;
+  const Confirmed* known = find(consumer, partition);
+  return known != nullptr ? known->contact_ms : 0;
 }
 
 const SiteProgress::Closing* SiteProgress::closing(ClusterId site, PartitionId partition) const {

@@ -5,9 +5,11 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "ring/ring.hpp"
+#include "storage/healing_commands.hpp"
 #include "wire/site_messages.hpp"
 
 namespace starling::port {
@@ -23,7 +25,9 @@ class SiteProgress {
     std::map<PartitionId, causal::VersionVector> dots{};  ///< of this node's replicas, from after that time
   };
 
-  void confirm(const std::string& consumer, wire::Confirmation confirmation, Instant now, std::uint64_t now_ms);
+  /// A consumer that is limited to buckets confirms each of them by itself.
+  void confirm(const std::string& consumer, wire::Confirmation confirmation, Instant now, std::uint64_t now_ms,
+               const std::optional<Bytes>& bucket = {});
   /// Records that this site has all writes that were done at `source` by `time_ms`, and so those of `upstream`.
   void deliver(ClusterId source, PartitionId partition, std::uint64_t time_ms, std::vector<wire::Delivery> upstream);
   void set_neighbours(ClusterId source, wire::Neighbours neighbours);
@@ -38,15 +42,17 @@ class SiteProgress {
 
   /// Returns the consumer's last confirmation, or null.
   const wire::Confirmation* confirmation(const std::string& consumer, PartitionId partition) const;
+  /// Does the same for any consumer: returns that of the bucket which lags most, or null if one has none.
+  const wire::Confirmation* confirmation(const ring::Consumer& consumer, PartitionId partition) const;
   /// Returns the time of deliver(), or 0.
   std::uint64_t delivered_ms(ClusterId source, PartitionId partition) const;
   /// Returns how far the writes of the upstream sites have come, each by its fastest way.
   std::vector<wire::Delivery> deliveries(const ring::Ring& ring, PartitionId partition) const;
 
   /// Returns the confirmed dots of each consumer that is not suspended. An unknown one has confirmed none.
-  std::vector<causal::Seen> witnesses(const ring::Ring& ring, PartitionId partition) const;
-  /// Returns when the consumer's last confirmation came.
-  std::optional<Instant> heard_at(const std::string& consumer, PartitionId partition) const;
+  std::vector<storage::Reap::Confirmed> witnesses(const ring::Ring& ring, PartitionId partition) const;
+  /// Returns when the consumer's last confirmation came, for the bucket in which that is longest ago.
+  std::optional<Instant> heard_at(const ring::Consumer& consumer, PartitionId partition) const;
   /// Returns the time up to which the consumer has been in steady contact, and so has told its homes, or 0.
   std::uint64_t contact_ms(const std::string& consumer, PartitionId partition) const;
   /// Returns null unless the site is closed, and the partition's dots are known.
@@ -74,9 +80,14 @@ class SiteProgress {
     std::vector<wire::Delivery> upstream;
   };
 
+  /// Returns null if there is none.
+  const Confirmed* find(const std::string& consumer, PartitionId partition,
+                        const std::optional<Bytes>& bucket = {}) const;
+  /// Returns the entry with the lowest `rank` among the consumer's buckets, or null if one has none.
+  const Confirmed* find_lowest(const ring::Consumer& consumer, PartitionId partition, const auto& rank) const;
   bool is_closed(const ring::Sites& sites, ClusterId site) const;
 
-  std::map<std::pair<std::string, PartitionId>, Confirmed> confirmations_;
+  std::map<std::tuple<PartitionId, std::string, std::optional<Bytes>>, Confirmed, std::less<>> confirmations_;
   std::map<std::pair<ClusterId, PartitionId>, Delivered> delivered_;
   std::map<ClusterId, wire::Neighbours> neighbours_;  ///< by source
   std::map<ClusterId, Closing> closings_;

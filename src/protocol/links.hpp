@@ -36,6 +36,8 @@ inline constexpr Option force_promotion{.name = "force", .type = Type::flag, .si
     .flag = "--force"};
 inline constexpr Option consumer_user{.name = "user", .type = Type::bytes, .since = "0.6.0",
     .help = "Only this user may read as the consumer", .max = 64, .flag = "--user"};
+inline constexpr Option consumer_buckets{.name = "buckets", .type = Type::list, .since = "0.7.0",
+    .help = "Keep only the deletes of these buckets; by default those of all", .max = 16};
 
 inline constexpr Method link_methods[]{
   {.name = "link.call", .since = "0.6.0", .permission = Permission::link, .effect = Effect::idempotent,
@@ -75,7 +77,7 @@ inline constexpr Method link_methods[]{
    .routes = {json_post("/v1/link/promote")}, .strict = true},
   {.name = "feed.add", .since = "0.6.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Add a consumer of the change feed, for which deletes are kept",
-   .parameters = {&site_name}, .options = {&consumer_user, &timeout_ms}, .result = "PolicyChange",
+   .parameters = {&site_name}, .options = {&consumer_user, &timeout_ms, &consumer_buckets}, .result = "PolicyChange",
    .routes = {json_post("/v1/feed/add")}, .strict = true},
   {.name = "feed.remove", .since = "0.6.0", .permission = Permission::admin, .effect = Effect::once,
    .target = Target::cluster, .help = "Remove a consumer of the change feed", .parameters = {&site_name},

@@ -24,7 +24,7 @@ std::uint64_t knowledge(const storage::PartitionSurvey& survey, const std::vecto
   return hash64(known) + survey.tombstones;
 }
 
-std::vector<causal::Seen> confirmations_of(PartitionId partition, const View& view) {
+std::vector<storage::Reap::Confirmed> confirmations_of(PartitionId partition, const View& view) {
   if (view.sites == nullptr || planted(Bug::reaped_before_confirmed)) return {};
   return view.sites->witnesses(view.ring, partition);
 }
@@ -72,7 +72,7 @@ void Reaper::consider(const storage::PartitionSurvey& survey, const PeerViews& v
   const causal::Seen& aged = age(survey, step);
   auto witnesses = views.witnesses(step.view.ring, step.self, survey.partition);
   if (!witnesses) return;
-  for (causal::Seen& dots : confirmations_of(survey.partition, step.view)) witnesses->push_back(std::move(dots));
+  for (auto& [dots, bucket] : confirmations_of(survey.partition, step.view)) witnesses->push_back(std::move(dots));
   const std::uint64_t known = knowledge(survey, *witnesses, aged);
   const auto vain = in_vain_.find(survey.partition);
   if (vain == in_vain_.end() || vain->second != known) queue_[survey.partition].known = known;

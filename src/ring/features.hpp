@@ -156,13 +156,17 @@ struct Feature {
   static constexpr ClusterFeature idempotency_periods{since("0.7.0")};
   /// See Member::is_awaited.
   static constexpr ClusterFeature awaited_leavers{since("0.7.0")};
-  /// The policy has Consumer::closed, Sites::failovers and deferred resumes.
+  /// The policy has Consumer::closed, Consumer::buckets, Sites::failovers and deferred resumes.
   static constexpr ClusterFeature site_records{since("0.7.0")};
   /// Contexts, rows and messages may name a baseline (causal/baseline.hpp).
   static constexpr ClusterFeature baselines{since("0.7.0")};
   /// Every member searches its rows for deleted data, and reports how far it has erased.
   static constexpr ClusterFeature erasure{
       since("0.7.0"), {.code = ErrorCode::unsupported, .message = "erasure needs 'kvcli cluster upgrade finish'"}};
+  /// A position of the feed may be for some of the partitions, and may consist of segments (feed/position.hpp).
+  static constexpr ClusterFeature feed_segments{
+      since("0.7.0"),
+      {.code = ErrorCode::unsupported, .message = "workers of the feed need 'kvcli cluster upgrade finish'"}};
   /// Members speak version 2 of the site messages.
   static constexpr PeerFeature site_messages_2{since("0.7.0")};
 };

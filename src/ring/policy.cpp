@@ -136,7 +136,10 @@ Result<> change_sites(Policy& policy, const SitesChange& change, ClusterId self)
     return fail(ErrorCode::not_found, "the consumer's user does not exist; 'kvcli user list' shows the users");
   auto sites = ring::apply(policy.sites, change, self);
   if (!sites) return std::unexpected(std::move(sites.error()));
-  if (!policy.allows(Feature::site_records)) sites->failovers = {};
+  if (!policy.allows(Feature::site_records)) {
+    sites->failovers = {};
+    for (Consumer& consumer : sites->consumers) consumer.buckets.clear();  // so it keeps the deletes of all
+  }
   policy.sites = *std::move(sites);
   return {};
 }
@@ -239,7 +242,8 @@ Result<> check_policy(const Policy& policy) {
   if (policy.sites != Sites{} && !policy.allows(Feature::links)) return std::unexpected(refusal_of(Feature::links));
   if (policy.sites.has_records() && !policy.allows(Feature::site_records))
     return fail(ErrorCode::invalid,
-                "a policy records no failover, closed consumer or deferred resume until the upgrade is finished");
+                "a policy records no failover, closed consumer, deferred resume or consumer's buckets until the "
+                "upgrade is finished");
   if (auto valid = check_sites(policy.sites); !valid) return valid;
   if (encode(policy).size() > policy_bytes_max)
     return fail(ErrorCode::invalid,

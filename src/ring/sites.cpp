@@ -108,9 +108,17 @@ std::string name_for_sink(const Sites& sites, const SitesChange& change) {
 Result<> add_consumer(Sites& sites, const SitesChange& change) {
   const std::string name = change.cluster == ClusterId() ? change.name : name_for_sink(sites, change);
   Consumer* consumer = entry_with(sites.consumers, &Consumer::name, name);
-  if (consumer == nullptr) consumer = &sites.consumers.emplace_back(Consumer{name, change.cluster});
+  if (consumer == nullptr)
+    consumer =
+        &sites.consumers.emplace_back(Consumer{.name = name, .cluster = change.cluster, .buckets = change.buckets});
   if (consumer->cluster != change.cluster) return name_in_use(name);
-  consumer->user = change.user;
+  // Its readers rely on the buckets that it has. One that keeps all deletes also keeps those that are asked for.
+  if (!consumer->buckets.empty() && !std::ranges::includes(consumer->buckets, change.buckets))
+    return fail(ErrorCode::invalid,
+                fmt::format("the consumer {} exists with other buckets, and those cannot change: add a consumer with "
+                            "another name, and let the readers use it with their positions",
+                            name));
+  if (consumer->is_site() || !change.user.empty()) consumer->user = change.user;
   return {};
 }
 
@@ -214,8 +222,10 @@ bool Sites::has_other_site() const { return !links.empty() || std::ranges::any_o
 
 bool Sites::has_records() const {
   const auto is_deferred = [](const auto& entry) { return entry.resume != DeferredResume(); };
+  const auto has_buckets = [](const Consumer& consumer) { return !consumer.buckets.empty(); };
   return failovers != Failovers() || std::ranges::any_of(consumers, &Consumer::closed) ||
-         std::ranges::any_of(links, is_deferred) || std::ranges::any_of(consumers, is_deferred);
+         std::ranges::any_of(consumers, has_buckets) || std::ranges::any_of(links, is_deferred) ||
+         std::ranges::any_of(consumers, is_deferred);
 }
 
 const Link* Sites::find_link(std::string_view name) const { return entry_with(links, &Link::name, name); }
@@ -287,6 +297,10 @@ Result<> check_sites(const Sites& sites) {
     if (auto valid = check_endpoint(link.members, {}); !valid) return valid;
     if (sites.find_consumer(link.name) != sites.find_consumer(link.cluster)) return name_in_use(link.name);
   }
+  for (const Consumer& consumer : sites.consumers)
+    if (consumer.buckets.size() > (consumer.is_site() ? 0 : consumer_buckets_max))
+      return fail(ErrorCode::invalid,
+                  fmt::format("a consumer has at most {} buckets, or else all", consumer_buckets_max));
   return check_homes(sites.homes);
 }
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@ namespace starling::ring {
 
 inline constexpr std::size_t links_max = 16;
 inline constexpr std::size_t consumers_max = 64;
+inline constexpr std::size_t consumer_buckets_max = 16;
 inline constexpr std::size_t link_addresses_max = 32;
 inline constexpr std::size_t link_login_bytes_max = std::size_t{16} * 1024;
 inline constexpr std::size_t objection_bytes_max = 512;
@@ -54,6 +56,7 @@ struct Consumer {
   bool paused{};        ///< suspended by an operator: it is not served until it is resumed
   bool closed{};        ///< a suspended site that has fallen silent: it is served only after a change of the policy
   DeferredResume resume{};
+  std::set<Bytes> buckets{};  ///< only their tombstones wait for this reader of the feed; empty: those of all
 
   bool is_site() const { return cluster != ClusterId(); }
   bool is_served() const { return !paused && !closed; }
@@ -120,8 +123,9 @@ struct SitesChange {
   enum class Kind : std::uint8_t {
     add_link,      ///< all but `scope` and `user`. That cluster's consumer takes the name too
     set_endpoint,  ///< `name`, `addresses`, `login`, `members`. Empty parts stay
-    /// `name`, `cluster`, `user`. For a site the name is only a proposal: it keeps the name that it has here, and gets
-    /// one from its id if the proposal is empty or taken. A known consumer only changes its user.
+    /// `name`, `cluster`, `user`, `buckets`. For a site the name is only a proposal: it keeps the name that it has
+    /// here, and gets one from its id if the proposal is empty or taken. A known consumer only changes its user, and a
+    /// reader of the feed only if the change names one.
     add_consumer,
     set_homes,  ///< `homes`, and `failover` in case they stem from one
     // These take `name` and `scope`.
@@ -148,6 +152,7 @@ struct SitesChange {
   HomesChange homes{};
   std::optional<Failover> failover{};
   DeferredResume resume{};
+  std::set<Bytes> buckets{};
 };
 
 /// Returns the changed sites of the cluster `self`. It becomes the home of all buckets when its last other site is

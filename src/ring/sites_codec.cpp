@@ -5,7 +5,7 @@
 
 // Links, consumers, homes, and the failovers if there are any. Each link and consumer begins with its name, cluster and
 // suspension, which has a fixed size, so that a full policy can still suspend. A deferred resume follows if there is
-// one. A link continues with its addresses and login, and a consumer with its user.
+// one. A link continues with its addresses and login, and a consumer with its user and any buckets.
 namespace starling::ring {
 namespace {
 
@@ -13,6 +13,7 @@ constexpr std::uint8_t suspended_flag = 1;
 constexpr std::uint8_t paused_flag = 2;
 constexpr std::uint8_t closed_flag = 4;
 constexpr std::uint8_t deferred_flag = 8;
+constexpr std::uint8_t buckets_flag = 16;
 constexpr std::size_t entry_head_bytes_min = 1 + 8 + 1;
 
 void write_entry_head(ByteWriter& out, const auto& entry, std::uint8_t more_flags = 0) {
@@ -80,8 +81,11 @@ Bytes encode(const Sites& sites) {
   }
   out.varint(sites.consumers.size());
   for (const Consumer& consumer : sites.consumers) {
-    write_entry_head(out, consumer, consumer.closed ? closed_flag : 0);
+    write_entry_head(out, consumer,
+                     (consumer.closed ? closed_flag : 0) | (consumer.buckets.empty() ? 0 : buckets_flag));
     out.sized_bytes(consumer.user);
+    if (!consumer.buckets.empty()) out.varint(consumer.buckets.size());
+    for (const Bytes& bucket : consumer.buckets) out.sized_bytes(bucket);
   }
   out.sized_bytes(homes);
   if (sites.failovers != Failovers()) write_failovers(out, sites.failovers);
@@ -102,8 +106,11 @@ Result<Sites> decode_sites(BytesView bytes) {
   }
   sites.consumers.resize(in.count(entry_head_bytes_min));
   for (Consumer& consumer : sites.consumers) {
-    consumer.closed = read_entry_head(in, consumer, closed_flag) != 0;
+    const std::uint8_t flags = read_entry_head(in, consumer, closed_flag | buckets_flag);
+    consumer.closed = (flags & closed_flag) != 0;
     consumer.user = in.sized_bytes();
+    for (std::size_t left = (flags & buckets_flag) != 0 ? in.count(1) : 0; left > 0; --left)
+      consumer.buckets.emplace(in.sized_bytes());
   }
   const auto homes = decode_homes(in.sized_bytes());
   if (!in.rest().empty()) sites.failovers = read_failovers(in);

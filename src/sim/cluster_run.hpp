@@ -111,7 +111,7 @@ class ClusterRun {
   ExpiryClients expiring_{world_, clients_, config_.seed};
   CollectionClients collections_{world_, clients_, history_, config_.seed};
   FetchClients fetches_{world_, config_.seed, plain_};
-  FeedReader feed_{world_, config_.seed, plain_};
+  FeedReaders feed_{world_, config_.seed, plain_};
   UserAdmins admins_{world_, config_.seed, plain_};
   AtomicWorkload atomics_{world_, config_.seed, atomic_};
   gateway::redis::Settings redis_{.pipeline_per_key = config_.seed % 8 == 0};

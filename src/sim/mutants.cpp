@@ -329,6 +329,8 @@ constexpr std::array all = std::to_array<Mutant>({
     {Bug::feed_skips_unread, "feed_skips_unread", "the feed's position passes keys that did not fit the page",
      needs_history},
     {Bug::feed_ignores_reaping, "feed_ignores_reaping", "the feed goes on although deletes are reaped", needs_history},
+    {Bug::feed_trusts_one_replica, "feed_trusts_one_replica", "the feed skips a partition that one replica calls unchanged",
+     needs_history},
     {Bug::recycled_not_erased, "recycled_not_erased", "an erasure leaves recycled segment files", needs_history},
     {Bug::index_not_erased, "index_not_erased", "an erasure leaves the saved index", needs_history},
     {Bug::remnants_not_awaited, "remnants_not_awaited", "an erasure does not wait for tombstones and receipts",

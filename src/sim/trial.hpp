@@ -35,7 +35,7 @@ struct TrialConfig {
   std::uint32_t replicas = 3;
   bool machines{};  ///< machines of several nodes fail, stop, join and leave as a whole
   bool http{};      ///< FetchClients work too; implies `data_model`
-  bool feed{};      ///< a FeedReader works too
+  bool feed{};      ///< FeedReaders work too
   bool aged{};      ///< the clusters begin old (faults/age.hpp), and must end young (young_size.hpp)
   bool erasure{};   ///< an operator orders erasures during the faults, and one is checked at the end
   bool sites{};     ///< two or three linked clusters (sites_setting.hpp)

@@ -59,7 +59,7 @@ void Maintenance::close_consumers() {
     if (!consumer.is_site() || !consumer.suspended || !consumer.is_served() ||
         !policy.allows(ring::Feature::site_records))
       continue;
-    const Instant heard_at = local_.progress().heard_at(consumer.name, watched_partition).value_or(Instant());
+    const Instant heard_at = local_.progress().heard_at(consumer, watched_partition).value_or(Instant());
     // A site that is partly down opens itself again each time, and both steps take a ring.
     std::uint32_t& closings = closings_[consumer.name];
     if (!is_stuck(consumer.name, (heard_at - Instant()) / 1ms, backoff(silence_max, 1h, closings))) continue;

@@ -212,8 +212,11 @@ Result<Result<ChangedKeys>> ChangeSearch::find(const FindChanged& command, const
     return found;
   }
 
-  found.lacks_deletes = tracker_.may_lack_deletes({partition.keys.partition, partition.seen},
-                                                  command.registers_only ? register_feed : feed, partition.since);
+  const ChangeTracker::Partition tracked{partition.keys.partition, partition.seen};
+  found.lacks_deletes =
+      command.only_listed && command.buckets.size() == 1 && !command.registers_only
+          ? tracker_.may_lack_deletes(tracked, command.buckets.front(), partition.since)
+          : tracker_.may_lack_deletes(tracked, command.registers_only ? register_feed : feed, partition.since);
   RowPage rows = plain_rows_of(partition.keys, names_max);
   rows.names_only = true;
   if (command.registers_only)

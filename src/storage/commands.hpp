@@ -17,6 +17,7 @@
 #include "storage/actor_claim.hpp"
 #include "storage/bucket_size.hpp"
 #include "storage/erasure_commands.hpp"
+#include "storage/changes/written.hpp"
 #include "storage/feed_commands.hpp"
 #include "storage/healing_commands.hpp"
 #include "storage/item_scan.hpp"
@@ -355,6 +356,9 @@ struct Answer
   Answer& operator=(const Answer&);
   Answer& operator=(Answer&&) noexcept;
   ~Answer();
+
+  /// Where this command has written, or an earlier one that failed. Set only after the first FindChanged.
+  Boxed<std::vector<Written>> written{};
 };
 
 }  // namespace starling::storage

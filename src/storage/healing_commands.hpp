@@ -123,8 +123,12 @@ struct Reap {
   /// An excluded replica or a suspended site is no witness. It will learn of a delete from `seen`, so that must cover
   /// the row's context.
   bool excludes{};
-  /// What each consumer has confirmed, perhaps abbreviated. It must have a tombstone and all dots before it.
-  std::vector<causal::Seen> consumers{};
+  /// What a consumer has confirmed, perhaps abbreviated. It must have a tombstone and all dots before it.
+  struct Confirmed {
+    causal::Seen dots;
+    std::optional<Bytes> bucket{};  ///< if set, only the tombstones of its keys and items wait
+  };
+  std::vector<Confirmed> consumers{};
 };
 struct ReapAnswer {
   std::uint64_t reaped{};         ///< tombstones

@@ -196,6 +196,8 @@ Result<> Shard::transact(std::span<Command> commands, std::vector<Result<Answer>
     });
     if (!outcome) return std::unexpected(std::move(outcome.error()));
     answers.push_back(*std::move(outcome));
+    if (changes_.has_written() && answers.back() && (attempts.empty() || !attempts[i].parked))
+      answers.back()->written = Boxed(changes_.take_written());
   }
   if (auto written = write_new_rows(); !written) return written;
   // Any write may have brought the last dot that an offer was waiting for. This touches no further partition.

@@ -13,6 +13,7 @@
 #include "causal/baselines.hpp"
 #include "causal/partition_state.hpp"
 #include "storage/access.hpp"
+#include "storage/changes/awaited_tombstones.hpp"
 #include "storage/changes/change_tracker.hpp"
 #include "storage/command_order.hpp"
 #include "storage/commands.hpp"
@@ -111,6 +112,7 @@ class Shard {
     UnstrippedRows unstripped{};
     RecentChanges recent{};
     causal::WaitingOffers offers{};
+    AwaitedTombstones awaited{};
     causal::Dot last_drop{};  ///< the last that issue_for_drop() has issued in this process
 
     bool is_kept() const { return going || state != causal::PartitionState{}; }
@@ -293,7 +295,7 @@ class Shard {
   Result<> keep(const Place& place, const causal::Object& stripped);
   Result<> strip_and_keep(const Place& place, causal::Object& filled);
   Result<std::vector<Found>> find_spent(const PartitionIndex& index, const std::vector<causal::Seen>& witnesses,
-                                        ring::Key& position);
+                                        const AwaitedTombstones& awaited, ring::Key& position);
   bool admits_hint() const { return hints_total_ < hints_max_ && engine_->index_usage().admits_put(); }
   Result<KeptHint> keep_hint(const Engine::Hint& hint);
   Result<> add_hint(const Engine::Hint& hint);

@@ -69,6 +69,7 @@ Shard::Outcome<Answer> Shard::execute(const ListHeld& list) {
 
 Shard::Outcome<Answer> Shard::execute(const FindChanged& find) {
   has_had_readers_ = true;
+  changes_.report_writes();
   const std::uint64_t now_ms = replaced_.now_ms();
   ChangeSearch search(*engine_, baselines_, changes_, now_ms);
   FindChangedAnswer answer;

@@ -57,6 +57,10 @@ void Shard::learn_site(BytesView ring) {
   cluster_ = decoded ? decoded->cluster() : ClusterId();
   site_ = decoded && decoded->policy().sites.has_other_site() ? cluster_ : ClusterId();
   other_sites_.clear();
+  std::vector<std::uint64_t> consumed;
+  for (const ring::Consumer& consumer : decoded ? decoded->policy().sites.consumers : std::vector<ring::Consumer>())
+    for (const Bytes& bucket : consumer.buckets) consumed.push_back(hash64(bucket));
+  changes_.set_consumed_buckets(std::move(consumed));
   if (!site_) return;
   for (const ring::Link& link : decoded->policy().sites.links) other_sites_.push_back(link.cluster);
   for (const ring::Consumer& consumer : decoded->policy().sites.consumers)

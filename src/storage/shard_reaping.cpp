@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/byte_stream.hpp"
+#include "base/hash.hpp"
 #include "base/planted.hpp"
 #include "causal/abbreviation.hpp"
 #include "causal/retry_record.hpp"
@@ -75,7 +76,8 @@ Result<> Shard::save_reaped() {
 
 /// Reads the next spent rows after `position`, and advances it. Changes nothing, so it may run again.
 Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
-                                                    const std::vector<causal::Seen>& witnesses, ring::Key& position) {
+                                                    const std::vector<causal::Seen>& witnesses,
+                                                    const AwaitedTombstones& awaited, ring::Key& position) {
   std::vector<Found> rows;
   std::size_t bytes = 0;
   std::size_t visited = 0;  // a leaf of a collection may hold thousands of rows for one that is spent
@@ -88,7 +90,8 @@ Result<std::vector<Shard::Found>> Shard::find_spent(const PartitionIndex& index,
     return RowPage::Verdict::taken;
   };
   const auto may_go = [&](Token, const RowSummary& summary) {
-    return summary.spent && (!summary.single || seen_by_all(*summary.only_dot(), witnesses));
+    return summary.spent &&
+           (!summary.single || (seen_by_all(*summary.only_dot(), witnesses) && !awaited.is_held(*summary.only_dot())));
   };
   while (auto leaves = index.tree().next_spent(position.token)) {
     if (engine_->has_summaries()) leaves->last = index.tree().partition().last;  // one scan reads its rows together
@@ -116,9 +119,16 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
   if (!slot.index || !slot.index->built()) return answer;
   ring::Key position = slot.index->reaped_to();
   std::vector<causal::Seen> witnesses = reap.witnesses;
-  for (const causal::Seen& confirmed : reap.consumers)
-    witnesses.push_back(confirmed_prefix(slot.state.seen(), confirmed));
-  auto rows = find_spent(*slot.index, witnesses, position);
+  std::map<Bytes, causal::Seen> by_bucket;
+  for (const auto& [dots, bucket] : reap.consumers) {
+    causal::Seen prefix = confirmed_prefix(slot.state.seen(), dots);
+    if (!bucket)
+      witnesses.push_back(std::move(prefix));
+    else
+      by_bucket[*bucket] = by_bucket.contains(*bucket) ? by_bucket[*bucket].intersection(prefix) : std::move(prefix);
+  }
+  slot.awaited.set_confirmed(by_bucket);
+  auto rows = find_spent(*slot.index, witnesses, slot.awaited, position);
   if (!rows) return std::unexpected(std::move(rows.error()));
   if (auto fetched = prefetch({}); !fetched) return std::unexpected(std::move(fetched.error()));
   slot.index->reaped_up_to(std::move(position));
@@ -132,12 +142,13 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     place.asked_for = object.live();  // otherwise no digest is cached
     const auto goes = [&](const causal::Sibling& sibling) {
       return sibling.tombstone && slot.state.seen().contains(sibling.dot) && seen_by_all(sibling.dot, witnesses) &&
-             (!causal::is_retry_record(sibling) || reap.aged.contains(sibling.dot));
+             (!causal::is_retry_record(sibling) || reap.aged.contains(sibling.dot)) &&
+             !slot.awaited.hold(key, sibling.dot);
     };
     for (const causal::Sibling& sibling : object.siblings) {
       if (!goes(sibling)) continue;
       answer.dots.push_back(sibling.dot);
-      reaped.add_tombstone(key.kind, sibling.dot);
+      reaped.add_tombstone(key, sibling.dot, changes_.consumed_buckets());
       newest_ms = std::max(newest_ms, sibling.hlc >> 16);
       // The cache vouches for this write too, so it takes over from the record.
       if (causal::is_retry_record(sibling) && (sibling.flags & causal::write_replaced_flag) != 0)
@@ -153,6 +164,8 @@ Shard::Outcome<Answer> Shard::execute(const Reap& reap) {
     answer.rows_gone += says_nothing ? 1 : 0;
   }
   changes_.on_tombstones_reaped(reap.partition, reaped, newest_ms);
+  for (const auto& [bucket, confirmed] : by_bucket)
+    changes_.on_bucket_confirmed(reap.partition, hash64(bucket), confirmed.base());
   answer.more = slot.index->reaped_to() != slot.index->start();
   return answer;
 }

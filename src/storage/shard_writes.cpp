@@ -300,7 +300,7 @@ Shard::Outcome<MergeAnswer> Shard::merge(PartitionId partition, const ring::Key&
   using enum ChangeTracker::Source;
   const auto source = incoming == Incoming::of_many ? page : incoming == Incoming::hinted ? repair : write;
   const bool hides_delete = std::ranges::any_of(stored.siblings, &causal::Sibling::tombstone) &&
-                            changes_.on_merging(partition, key.kind, stored, object, source);
+                            changes_.on_merging(partition, key, stored, object, source);
   Removals removals = crosses ? prepare_linked_join(partition, stored, object) : Removals();
   removals.is_unexplained |= removes_by_alias;
   auto outcome = causal::apply_merge(state, std::move(stored), std::move(object));

@@ -90,17 +90,36 @@ struct FoundNames {
   bool holds_unsettled{};     ///< as in storage::ScanAnswer
 };
 
+/// Counts the writes of one process.
+struct WriteCount {
+  std::uint64_t boot{};
+  std::uint64_t count{};
+};
+/// The partitions in which a reader with the request's filter may find something new at this replica.
+struct ChangedPartitions {
+  struct Partition {
+    PartitionId id;
+    std::uint64_t count{};  ///< of its last such write
+  };
+  WriteCount as_of;                     ///< from before the searches
+  Epoch epoch{};                        ///< of the replica's ring
+  std::vector<Partition> partitions{};  ///< those with a write after FindNames::known
+};
+
 struct FindNamesReply {
   std::vector<FoundNames> partitions;  ///< for the first searches, at least one; the others are postponed
-  std::uint64_t write_stamp{};         ///< from before the searches
+  std::uint64_t write_stamp{};         ///< from before the searches; for a member of 0.6.0
   std::uint64_t highest_round{};       ///< from after them; it bounds the versions of the registers that were swept
   std::uint64_t running_since_ms{};    ///< of this process; 0: unknown
+  std::optional<ChangedPartitions> changed{};  ///< 0.6.0 does not tell
 };
 /// Sent between the members of one cluster.
 struct FindNames {
   using Reply = FindNamesReply;
   std::vector<NameSearch> searches;
   ChangeFilter filter;
+  WriteCount known{};  ///< the sender knows of the changes up to here
+  Duration wait{};     ///< for a further change, if there are no searches
 };
 
 }  // namespace starling::wire

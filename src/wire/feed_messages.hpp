@@ -78,6 +78,7 @@ struct ConsumerConfirmed {
   using Reply = Acknowledged;
   std::string consumer;
   std::vector<Confirmation> confirmations;
+  std::optional<Bytes> bucket{};  ///< set if the consumer is limited to buckets
 };
 struct LinkDelivered {
   using Reply = Acknowledged;
@@ -96,7 +97,7 @@ struct AwaitWrite {
   using Reply = Acknowledged;
   std::uint64_t stamp{};
   Duration wait{};
-  bool registers_only{};
+  bool registers_only{};  ///< only 0.6.0 heeds it
 };
 
 }  // namespace starling::wire

@@ -233,7 +233,7 @@ auto fields(Of<ClusterEvent> auto& m) { return std::tie(m.time_ms, m.id, m.text)
 auto fields(Of<LinkReport> auto& m) {
   return list(m.name, m.consumer, m.partitions, m.lag_ms, m.lag_bytes, m.catching_up, m.resyncing, m.problem, m.refused,
               m.differing_buckets, since(7, m.key), since(7, m.silent_ms), since(7, m.skew_ms),
-              since(7, m.has_discarded));
+              since(7, m.has_discarded), since(7, m.unread));
 }
 auto fields(Of<Usage> auto& m) {
   return list(m.keys, m.data_bytes, m.disk_free_bytes, m.memory_bytes, m.memory_limit_bytes, m.index_entries,

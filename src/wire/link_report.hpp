@@ -29,10 +29,13 @@ struct LinkReport {
   bool refused{};                          ///< the problem needs an operator, and names the remedy
   std::vector<Bytes> differing_buckets{};  ///< some buckets whose defaults are not those of the source
   Bytes key{};  ///< that the problem is about, if any. It is clients' data, so the problem does not name it
-  std::uint64_t silent_ms{};  ///< since the source has last answered this node; 0 if it has lately
-  std::int64_t skew_ms{};     ///< the clocks here are at least so far ahead of the source's, or behind if negative
+  /// Since the source has last answered this node; 0 if it has lately. For a reader of the feed: the longest time since
+  /// it has read one of the partitions; 0 if this node has not heard of it.
+  std::uint64_t silent_ms{};
+  std::int64_t skew_ms{};  ///< the clocks here are at least so far ahead of the source's, or behind if negative
 
-  bool has_discarded{};  ///< the cluster keeps discarded writes (format/discarded_writes.hpp); one node tells
+  bool has_discarded{};    ///< the cluster keeps discarded writes (format/discarded_writes.hpp); one node tells
+  std::uint32_t unread{};  ///< of a reader of the feed: the partitions that nobody has read lately
   friend bool operator==(const LinkReport&, const LinkReport&) = default;
 };
 

@@ -38,6 +38,7 @@ struct SiteMessage
 /// 2: copies carry their receipts, a home drains its writes before it stops, and errors name their key in a field.
 /// Digests can list hidden values. A site tells its latest time, its last failover, and the sites that it serves.
 /// It relays the requests of a comparison, and may leave one to its consumer. Dots may name the source's baselines.
+/// A replica tells which partitions have changed, and a consumer confirms a bucket.
 inline constexpr Version site_version = 2;
 inline constexpr Version oldest_site_version = 1;
 

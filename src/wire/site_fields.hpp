@@ -62,7 +62,7 @@ auto fields(Of<ReplicaApply::Partition> auto& m) { return std::tie(m.version, m.
 constexpr MessageKind kind(Type<ReplicaApply>) { return {10, "replica_apply"}; }
 auto fields(Of<ReplicaApply> auto& m) { return std::tie(m.source, m.partitions); }
 constexpr MessageKind kind(Type<ConsumerConfirmed>) { return {12, "consumer_confirmed"}; }
-auto fields(Of<ConsumerConfirmed> auto& m) { return std::tie(m.consumer, m.confirmations); }
+auto fields(Of<ConsumerConfirmed> auto& m) { return list(m.consumer, m.confirmations, since(2, m.bucket)); }
 auto fields(Of<LinkDelivered::Partition> auto& m) { return list(m.partition, m.time_ms, since(2, m.upstream)); }
 constexpr MessageKind kind(Type<LinkDelivered>) { return {14, "link_delivered"}; }
 auto fields(Of<LinkDelivered> auto& m) { return list(m.source, m.partitions, since(2, m.neighbours)); }
@@ -92,12 +92,15 @@ auto fields(Of<NameSearch> auto& m) {
 auto fields(Of<FoundNames> auto& m) {
   return std::tie(m.error, m.keys, m.complete_to, m.seen, m.lacks_deletes, m.holds_unsettled);
 }
+auto fields(Of<WriteCount> auto& m) { return std::tie(m.boot, m.count); }
+auto fields(Of<ChangedPartitions::Partition> auto& m) { return std::tie(m.id, m.count); }
+auto fields(Of<ChangedPartitions> auto& m) { return std::tie(m.as_of, m.epoch, m.partitions); }
 constexpr MessageKind kind(Type<FindNamesReply>) { return {19, "find_names_reply"}; }
 auto fields(Of<FindNamesReply> auto& m) {
-  return list(m.partitions, m.write_stamp, m.highest_round, since(2, m.running_since_ms));
+  return list(m.partitions, m.write_stamp, m.highest_round, since(2, m.running_since_ms), since(2, m.changed));
 }
 constexpr MessageKind kind(Type<FindNames>) { return {18, "find_names"}; }
-auto fields(Of<FindNames> auto& m) { return std::tie(m.searches, m.filter); }
+auto fields(Of<FindNames> auto& m) { return list(m.searches, m.filter, since(2, m.known), since(2, m.wait)); }
 
 // --- home_messages.hpp ---
 

@@ -185,5 +185,33 @@ TEST_CASE_FIXTURE(History,
   CHECK(restarts() == (reached != nullptr ? 0 : 2));
 }
 
+TEST_CASE("reaped dots: the bound of a consumed bucket is that of its own tombstones, after any joins") {
+  const std::array<Bytes, 3> buckets{"a", "b", "other"};
+  const std::array consumed{hash64("a"), hash64("b")};
+  Random random(1);
+  std::array<storage::ReapedDots, 3> replicas;
+  std::array<std::map<Bytes, causal::VersionVector>, 3> reaped;
+  for (std::uint64_t step = 1; step <= 2000; ++step) {
+    const std::size_t at = random.below(3), from = random.below(3);
+    if (random.chance(1, 3)) {
+      replicas[at].join(storage::decode_reaped_dots(encode(replicas[from]), nullptr).value());
+      for (const Bytes& bucket : buckets) reaped[at][bucket].join(causal::VersionVector(reaped[from][bucket]));
+      CHECK(replicas[at].covers(replicas[from]));
+    } else {
+      const Bytes& bucket = buckets[random.below(3)];
+      const causal::Dot dot{ActorId{1 + random.below(4)}, 1 + random.below(step)};
+      const auto key = random.chance(1, 2) ? ring::Key::make(bucket, "k") : ring::Key::make_atomic(bucket, "k");
+      storage::ReapedDots one;
+      one.add_tombstone(key.value(), dot, consumed);
+      const storage::ReapedDots before = replicas[at];
+      replicas[at].join(one);
+      CHECK(before.covers(one) == (before == replicas[at]));
+      reaped[at][bucket].advance(dot);
+    }
+    for (const Bytes bucket : {"a", "b"}) REQUIRE(replicas[at].of_feed(hash64(bucket)) == reaped[at][bucket]);
+    REQUIRE(replicas[at].of_feed(hash64("other")).covers(reaped[at]["other"]));
+  }
+}
+
 }  // namespace
 }  // namespace starling::test

@@ -260,9 +260,9 @@ class SitesModel {
     storage::Reap command{.partition = here, .excludes = faults_ != Faults::none};
     for (LinkedStore* replica : all_of(site)) command.witnesses.push_back(survey(*replica).seen);
     for (const Link& link : links_)
-      if (!command.excludes && link.source == site) command.consumers.push_back(survey(any_of(link.sink)).seen);
+      if (!command.excludes && link.source == site) command.consumers.push_back({survey(any_of(link.sink)).seen});
     for (const Reader& one : readers_)
-      if (!command.excludes && one.site == site) command.consumers.push_back(one.reader.covered());
+      if (!command.excludes && one.site == site) command.consumers.push_back({one.reader.covered()});
     build(store);
     run(store, command);
   }

@@ -436,11 +436,11 @@ FOR_EACH_DISK("a tombstone that a merge drops counts as reaped, and one that a p
 FOR_EACH_DISK("a tombstone waits until each consumer has all dots up to it") {
   LinkedStore store;
   const causal::Dot value = replace_value(store, "a", "1").dot;
-  storage::Reap command{.partition = here, .consumers = {causal::Seen()}};
-  command.consumers[0].add(remove(store, "a").dot);
+  storage::Reap command{.partition = here, .consumers = {{causal::Seen()}}};
+  command.consumers[0].dots.add(remove(store, "a").dot);
   build(store);
   CHECK(ask<storage::ReapAnswer>(store, command).reaped == 0);
-  command.consumers[0].add(value);
+  command.consumers[0].dots.add(value);
   CHECK(ask<storage::ReapAnswer>(store, command).reaped == 1);
 }
 

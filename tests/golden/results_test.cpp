@@ -2,6 +2,7 @@
 // these samples cover the lists of src/protocol/results, and replays them to kvcli.
 
 #include "client/answer.hpp"
+#include "client/feed_answer.hpp"
 #include "gateway/handlers/answer.hpp"
 #include "gateway/http/codecs/codec.hpp"
 #include "gateway/http/routing/parameters.hpp"
@@ -208,13 +209,16 @@ void record_listings(Recorder& record) {
   record("item.watch/bare", ScanReply{{}, "at"}, as<api::ItemChanges>, {"GET /v1/collections/watch?collection=c"});
   record("item.watch/full", ScanReply{{{.key = "k", .context = "c", .deleted = true}}, "at", 0, true},
          as<api::ItemChanges>, {"GET /v1/collections/watch?collection=c&bucket=b"});
-  record("feed.read/bare", port::FeedReply{{{ring::Key::make("", "k").value(), true}}, "at"}, as<api::FeedBatch>,
+  record("feed.read/bare", port::FeedReply{{{ring::Key::make("", "k").value(), true}}, "at"}, as<client::FeedAnswer>,
          {"POST /v2/feed"});
   const std::vector<port::KeyState> changes{
-      {ring::Key::make_item("b", "c", "k").value(), false, {typed_value()}, "c", item.ttls_ms},
+      {ring::Key::make_item("b", "c", "k").value(), false, false, {typed_value()}, "c", item.ttls_ms},
       {.key = ring::Key::make_atomic("b", "k").value(), .values = {"v"}, .ttls_ms = {9}, .version = 7},
       {.key = ring::Key::make_atomic("b", "s").value(), .values = {"v"}, .version = 8, .type = ValueType::set}};
-  record("feed.read/full", port::FeedReply{changes, "at", true}, as<api::FeedBatch>, {"POST /v2/feed"});
+  record("feed.read/full", port::FeedReply{changes, "at", true}, as<client::FeedAnswer>, {"POST /v2/feed"});
+  record("feed.read/appended",
+         port::FeedReply{{{ring::Key::make("", "k").value(), true, true}}, "end", false, true, "token"},
+         as<client::FeedAnswer>, {"POST /v2/feed"});
   record("item.count/bare", ScanReply{{}, {}, 3}, as<client::RangePart, results::ItemCount>,
          {"GET /v1/collections/count?collection=c"});
   record("item.delete_range/full", ScanReply{{}, "next", 3}, as<client::RangePart, results::ItemsDeleted>,
@@ -327,7 +331,12 @@ void record_status(Recorder& record) {
       .events = {{20, 21, "event"}},
       .links =
           {{"west", {}, cluster_id, {"west:1"}, "user", port::LinkStatus::State::down, false, 22, 23, 24, 25, "why"},
-           {"search", port::LinkStatus::Direction::feed}},
+           {"search", port::LinkStatus::Direction::feed},
+           {.name = "index",
+            .direction = port::LinkStatus::Direction::feed,
+            .state = port::LinkStatus::State::absent,
+            .buckets = {"docs"},
+            .last_read_ms = 29}},
       .homes = {{"\xff", "west", true}, {std::nullopt, "here"}},
       .age = port::Age{26, 27, 28}};
   record("cluster.status/bare", port::StatusReply{.upgrade_pending = true}, as<api::Status>);

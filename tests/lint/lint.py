@@ -29,7 +29,7 @@ from together import check_together
 # Storage has two sides: the values that the core exchanges with it, and the engines that drivers own.
 STORAGE_VALUES = {"storage/commands.hpp", "storage/healing_commands.hpp", "storage/merkle_tree.hpp",
                   "storage/boot_record.hpp", "storage/transient_records.hpp", "storage/fork_records.hpp",
-                  "storage/write_memory.hpp", "storage/feed_commands.hpp",
+                  "storage/write_memory.hpp", "storage/feed_commands.hpp", "storage/changes/written.hpp",
                   "storage/known_rows.hpp", "storage/bucket_size.hpp", "storage/item_scan.hpp"}
 MAY_INCLUDE_ENGINES = {"storage", "runtime", "sim", "tools", "tests"}
 

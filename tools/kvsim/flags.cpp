@@ -116,7 +116,7 @@ void add_what(CLI::App& app, Plan& plan) {
       ->excludes("--pressure", "--scaling");
   app.add_flag("--erasure", plan.erasure, "Erase deleted data during and after the faults, and search the files for it")
       ->excludes("--pressure", "--scaling");
-  app.add_flag("--feed", plan.feed, "Add a reader that keeps a copy of the cluster by its change feed")
+  app.add_flag("--feed", plan.feed, "Add readers that keep a copy of the cluster by its change feed, often as the workers of a consumer")
       ->excludes("--pressure", "--all-options", "--scaling");
   app.add_flag("--sites", plan.sites, "Run two or three linked clusters, with faults within and between them")
       ->excludes("--pressure", "--all-options", "--scaling", "--maintenance", "--machines", "--http",

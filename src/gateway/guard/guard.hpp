@@ -34,6 +34,10 @@ class Guard {
     return share_.is_limited() ? audited(share_.admit_request(), method) : Result<>();
   }
   Result<> check_bytes(std::size_t bytes) { return audited(share_.admit_bytes(bytes), {}); }
+  /// Records that the core has refused a request at one of the user's limits.
+  void note_limited(const std::string& limit, std::string_view method) {
+    if (share_.is_limited()) (void)audited(share_.refuse(limit), method);
+  }
   /// Takes the token of a hello, and checks login and permission. Fails with `denied` for whatever no grant allows.
   /// Counts an allowed operation against the user's rate.
   Result<> check(const Operation& operation);

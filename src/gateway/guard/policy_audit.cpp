@@ -77,9 +77,10 @@ Changes changes_between(const ring::Policy& before, const ring::Policy& after, C
   add_entries(
       "consumer", by_name(before.sites.consumers), by_name(after.sites.consumers),
       [](const Bytes& name, const ring::Consumer& one) {
-        return fmt::format("{}{}{}{}{}", name, one.is_site() ? " cluster=" + to_string(one.cluster) : "",
-                           one.user.empty() ? "" : " user=" + one.user, suspension_of(one),
-                           one.closed ? " closed" : "");
+        return fmt::format("{}{}{}{}{}{}", name, one.is_site() ? " cluster=" + to_string(one.cluster) : "",
+                           one.user.empty() ? "" : " user=" + one.user,
+                           one.buckets.empty() ? "" : fmt::format(" buckets={}", fmt::join(one.buckets, ",")),
+                           suspension_of(one), one.closed ? " closed" : "");
       },
       changes);
   add_homes(before.sites, after.sites, self, changes);

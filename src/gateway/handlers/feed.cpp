@@ -42,6 +42,16 @@ Action decode_feed_read(Arguments& arguments, Options&) {
                     .consumer = Bytes(arguments.bytes(protocol::feed_consumer)),
                     .from_now = arguments.flag(protocol::feed_from_now),
                     .limit = static_cast<std::uint32_t>(arguments.number(protocol::feed_limit))};
+  read.position_token = arguments.bytes(protocol::feed_token);
+  if (!read.position_token.empty() && read.from_now)
+    arguments.fail(ErrorCode::invalid, "from_now and token exclude each other: send one of them");
+  if (arguments.has(protocol::feed_worker) || arguments.has(protocol::feed_workers)) {
+    read.share = {static_cast<std::uint32_t>(arguments.number(protocol::feed_worker)),
+                  static_cast<std::uint32_t>(arguments.number(protocol::feed_workers))};
+    if (!arguments.has(protocol::feed_worker) || read.share.worker >= read.share.workers)
+      arguments.fail(ErrorCode::invalid,
+                     "give both worker and workers: the workers count from 0, so worker is the lower");
+  }
   if (arguments.has(protocol::feed_consumer) && read.consumer.empty())
     arguments.fail(ErrorCode::invalid, "consumer is empty: give a name, or omit it");
   if (arguments.has(protocol::feed_bucket)) {

@@ -9,7 +9,8 @@ namespace {
 
 static_assert(protocol::site_name.max == ring::user_name_bytes_max &&
               protocol::site_addresses.max == ring::link_addresses_max &&
-              protocol::promoted_buckets.max == ring::buckets_with_homes_max);
+              protocol::promoted_buckets.max == ring::buckets_with_homes_max &&
+              protocol::consumer_buckets.max == ring::consumer_buckets_max);
 
 std::vector<Bytes> read_strings(Arguments& arguments, const Option& list, std::string_view noun) {
   std::vector<Bytes> strings;
@@ -62,6 +63,10 @@ template <ring::SitesChange::Kind kind, ring::SitesChange::Scope scope = ring::S
 Action decode_sites_change(Arguments& arguments, Options& options) {
   ring::SitesChange change{.kind = kind, .name = read_site_name(arguments), .scope = read_scope(arguments, scope)};
   change.user = arguments.bytes(protocol::consumer_user);
+  for (Bytes& bucket : read_strings(arguments, protocol::consumer_buckets, "a bucket")) {
+    arguments.value_or_fail(ring::Key::make(bucket, "any"));  // a bucket is valid if some key could have it
+    change.buckets.insert(std::move(bucket));
+  }
   return op::Direct{port::PolicyRequest{ring::policy_change(std::move(change)), options.timeout}};
 }
 

@@ -41,7 +41,10 @@ class Session final : public Conversation {
   void parse(BytesView bytes) override;
   bool on_end() override;
   void expel(const Error& error) override;
-  bool can_advance() const override { return may_parse() || may_send(); }
+  /// While a request waits for a change, the connection is read in order to notice its end.
+  bool can_advance() const override {
+    return may_parse() || may_send() || (channel_.waiting() > 0 && input_.empty() && !ended_);
+  }
   bool has_backlog() const override { return !input_.empty() || now_.responding || parser_.mid_message(); }
   void on_result(const Call& call, Outcome&& outcome) override;
   void on_part(const Call& call, std::size_t index, Outcome&& outcome) override;

@@ -85,6 +85,8 @@ class UserShare {
   /// Fails if the user may not begin another request for data now.
   Result<> admit_request();
   Result<> admit_bytes(std::size_t bytes);
+  /// Counts a refusal of a limited user, and returns it.
+  Result<> refuse(const std::string& limit) { return refuse(*user_, limit, "slow down"); }
   /// Returns whether a connection that has a request in flight should wait for it, because its user has enough.
   bool is_paced() const;
   /// Returns whether the client has ignored so many refusals that it is not read until the next tick.

@@ -1,5 +1,7 @@
 #include "health/judge/links.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <utility>
@@ -28,6 +30,10 @@ void add_link_report(const wire::LinkReport& report, port::LinkStatus& link) {
 
   if (lags(link)) link.state = std::max(link.state, State::behind);
   if (link.partitions_behind > 0) link.state = std::max(link.state, State::catching_up);
+  if (report.consumer && report.silent_ms > 0)
+    link.last_read_ms = std::max(link.last_read_ms.value_or(0), report.silent_ms);
+  link.partitions_unread += report.unread;
+  if (link.partitions_unread > 0) link.state = std::max(link.state, State::absent);
   if (!report.problem.empty()) link.state = std::max(link.state, report.refused ? State::refused : State::down);
 }
 
@@ -82,8 +88,14 @@ std::vector<port::LinkStatus> judge_links(const Roster& roster, Instant now) {
   for (const ring::Consumer& consumer : ring.policy().sites.consumers) {
     const Direction direction = consumer.is_site() ? Direction::to : Direction::feed;
     links.emplace_back(unreported_link(consumer, direction, ring)).user = consumer.user;
+    links.back().buckets = consumer.buckets;
   }
-  for (port::LinkStatus& link : links) add_link_reports(roster, now, link);
+  for (port::LinkStatus& link : links) {
+    add_link_reports(roster, now, link);
+    if (link.partitions_unread > 0 && link.partitions_unread + link.partitions_unreported < ring.partitions())
+      link.problem = fmt::format("nobody reads {} of its {} partitions: start all of its workers",
+                                 link.partitions_unread, ring.partitions());
+  }
   return links;
 }
 

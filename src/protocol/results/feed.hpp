@@ -13,6 +13,8 @@ struct FeedChange : Map {
     FIELD("key", Bytes, always, "0.6.0", from.state.key.key(), to.key, "The key, or an item's sort key");
     FIELD("atomic", Flag, unless_empty, "0.6.0", from.atomic, to.atomic, "It is an atomic key or item");
     FIELD("deleted", Flag, unless_empty, "0.6.0", from.state.deleted, to.deleted, "It was deleted or has expired");
+    FIELD("expired", Flag, unless_empty, "0.7.0", from.state.expired, to.expired,
+          "With `deleted`: its time to live has ended. Absent where the cluster no longer knows that");
     FIELD("values", Array<Value>, always, "0.6.0", from, to.values,
           "One value, or siblings. Empty if it is deleted, and with `keys_only`");
     FIELD("context", Opaque, always, "0.6.0", from.state.context, to.context,
@@ -36,6 +38,10 @@ struct FeedBatch : Map {
           "In no order. A key appears at most once");
     FIELD("position", Opaque, always, "0.6.0", from.reply.position, to.position, "For the next request");
     FIELD("more", Flag, always, "0.6.0", from.reply.more, to.more, "Further changes may be waiting");
+    FIELD("token", Opaque, unless_empty, "0.7.0", from.reply.token, to.token,
+          "Can stand for the position in the next request to this node. Never store it");
+    FIELD("appends", Flag, unless_empty, "0.7.0", from.reply.appends, to.appends,
+          "Only after a request with a token: `position` is to be appended to the previous one");
   }
 };
 

@@ -12,7 +12,8 @@ struct LinkDirection : Word {
 
 /// The [state](operations.md#states-of-links) of a link.
 struct LinkState : Word {
-  static constexpr std::array words{"running", "behind", "catching_up", "down", "suspended", "refused", "paused"};
+  static constexpr std::array words{"running", "behind",    "catching_up", "absent",
+                                    "down",    "suspended", "refused",     "paused"};
 };
 
 /// One direction between this cluster and another site, or a consumer of the change feed.
@@ -22,7 +23,8 @@ struct Link : Map {
     FIELD("direction", LinkDirection, always, "0.6.0", from.direction, to.direction, "The way that writes take");
     FIELD("cluster", IdOrNone, always, "0.6.0", from.cluster, to.cluster, "The other site's cluster");
     FIELD("addresses", Array<Text>, always, "0.6.0", from.addresses, to.addresses, "Where this cluster pulls from");
-    FIELD("user", Text, always, "0.6.0", from.user, to.user, "The user who pulls from this cluster, if one is set");
+    FIELD("user", Text, always, "0.6.0", from.user, to.user,
+          "The user who pulls from this cluster, or owns the consumer, if one is set");
     FIELD("state", LinkState, always, "0.6.0", from.state, to.state, "Its state");
     FIELD("lag_ms", Duration, if_set, "0.6.0", from.lag_ms, to.lag,
           "All older writes have crossed, in the partitions that are neither behind nor unreported. Absent if no "
@@ -34,6 +36,11 @@ struct Link : Map {
     FIELD("partitions_unreported", Number, always, "0.6.0", from.partitions_unreported, to.partitions_unreported,
           "The number of partitions that these figures lack. Each call asks the members for the next one");
     FIELD("problem", Text, always, "0.6.0", from.problem, to.problem, "Why it makes no progress, or empty");
+    FIELD("buckets", Array<Bytes>, unless_empty, "0.7.0", from.buckets, to.buckets,
+          "Only for a consumer of the feed that is limited to these buckets");
+    FIELD("last_read_ms", Duration, if_set, "0.7.0", from.last_read_ms, to.last_read,
+          "The time since a consumer of the feed was last read; with several workers or buckets, the longest. Absent "
+          "if nobody has read it since the nodes started");
   }
 };
 

@@ -350,14 +350,16 @@ class Client(Bucket):
 
     def feed(self, *, position: Optional[bytes] = None, from_now: bool = False, bucket: Optional[Text] = None,
              consumer: Optional[Text] = None, keys_only: bool = False, limit: int = 1000,
-             wait: Optional[Duration] = None) -> Feed:
+             wait: Optional[Duration] = None, worker: Optional[int] = None,
+             workers: Optional[int] = None) -> Feed:
         """Yields batches of the keys and items that change after `position`, in one bucket or by default in all.
 
         Without a position, all existing keys come first, unless `from_now`. Ends after `wait` seconds without a change;
-        with 0, once it has caught up. Raises Refused, named POSITION_EXPIRED, if it must start again.
+        with 0, once it has caught up. Raises Refused, named POSITION_EXPIRED, if it must start again. With
+        `workers`, it reads only the part of the partitions that belongs to `worker`, which counts from 0.
         """
         return Feed(self._run, self._ops, position, wait, from_now=from_now, bucket=bucket, consumer=consumer,
-                    keys_only=keys_only, limit=limit)
+                    keys_only=keys_only, limit=limit, worker=worker, workers=workers)
 
     def call(self, method: str, *params: Any, timeout: Optional[Duration] = None) -> Any:
         """Calls any method of the client protocol, on a configured node if one is reachable."""

@@ -31,6 +31,17 @@ class FeedChange(NamedTuple):
         """Returns the fields that tell this key from all others."""
         return self.bucket, self.collection, self.key, self.atomic
 
+    @property
+    def expired(self) -> bool:
+        """Returns whether it is deleted because its time to live has ended, where the cluster still knows that."""
+        return isinstance(self, _Expiry)
+
+
+class _Expiry(FeedChange):
+    """A further field would break the programs that unpack a change."""
+
+    __slots__ = ()
+
 
 class FeedBatch(NamedTuple):
     """Some changes, or none."""
@@ -47,8 +58,9 @@ def _change_of(change: Dict[str, Any]) -> FeedChange:
         value = protocol.atomic_of({**change, "value": change["values"][0]})
     else:
         value = found_of(protocol.reading_of({**change, "item_version": change.get("version")}))
-    return FeedChange(to_bytes(change["bucket"]), collection, to_bytes(change["key"]), is_atomic, value,
-                      bool(change.get("deleted")))
+    kind = _Expiry if change.get("expired") else FeedChange
+    return kind(to_bytes(change["bucket"]), collection, to_bytes(change["key"]), is_atomic, value,
+                bool(change.get("deleted")))
 
 
 @protocol.checked
@@ -67,6 +79,7 @@ class _Batches(Events[FeedBatch]):
         self._options = {name: "" if value == b"" else value
                          for name, value in check_options("feed.read", options).items()}
         self._position = check_token("position", position)
+        self._token = b""  # stands for the position at the node that has answered last
         self._idle_until: Optional[float] = None  # set while the batches have no changes
         self._has_ended = False
 
@@ -81,12 +94,21 @@ class _Batches(Events[FeedBatch]):
         self._events, self._position = [batch], batch.position
 
     def _read(self, seconds: float) -> Steps[FeedBatch]:
-        options = {**self._options, "position": self._position, "from_now": None} if self._position else self._options
+        token, self._token = self._token, b""
+        options = dict(self._options)
+        if self._position:
+            options.update({"token" if token else "position": token or self._position, "from_now": None})
         request = self._ops.build("feed.read", math.ceil(seconds * 1000), **options)
         result = yield from self._ops.wait(request, seconds + (self._ops.options.timeout or TIMEOUT))
         if result is None:
             raise Refused("TIMED_OUT", "no node has answered the feed in time")
-        return _batch_of(result)
+        batch = _batch_of(result)
+        self._token = to_bytes(result.get("token", b""))
+        if not (token and result.get("appends")):
+            return batch
+        if not self._token:  # that node does not know the token
+            return (yield from self._read(seconds))
+        return batch._replace(position=(self._position or b"") + batch.position)
 
 
 class Feed(_Batches, Blocking[FeedBatch]):

@@ -121,7 +121,8 @@ METHODS = {
     "backup.atomic_delete": Method("by_request_id", "proposer", if_version="number", bucket="bytes", collection="bytes",
                                    timeout_ms="duration", request_id="request_id", retry_age_ms="duration"),
     "feed.read": Method("reads", "member", position="opaque", from_now="flag", bucket="bytes", consumer="bytes",
-                        limit="number", keys_only="flag", timeout_ms="duration"),
+                        limit="number", keys_only="flag", timeout_ms="duration", token="opaque", worker="number",
+                        workers="number"),
     "ping": Method("reads", "node"),
     "hello": Method("reads", "node", errors="choice", client="any", token="bytes", types="flag"),
     "cluster.members": Method("reads", "cluster"),
@@ -177,6 +178,6 @@ METHODS = {
     "link.verify": Method("idempotent", "cluster", name="bytes", cursor="bytes", repair="flag"),
     "link.promote": Method("once", "cluster", buckets="list", all="flag", **{"from": "bytes"}, force="flag",
                            timeout_ms="duration"),
-    "feed.add": Method("once", "cluster", user="bytes", timeout_ms="duration"),
+    "feed.add": Method("once", "cluster", user="bytes", timeout_ms="duration", buckets="list"),
     "feed.remove": Method("once", "cluster", timeout_ms="duration"),
 }

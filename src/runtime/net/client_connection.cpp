@@ -167,6 +167,7 @@ bool ClientConnection::on_end() {
   const bool owes = conversation_->end(asked);
   ask(asked);
   feeding_ = false;
+  owner_.on_leaving(*this);
   if (owes) go_on();
   return owes;
 }
@@ -185,6 +186,7 @@ void ClientConnection::after_change() {
   if (stream_.closing()) return;
   if (conversation_->closing()) {
     waiting_since_ = loop_.now();
+    owner_.on_leaving(*this);
     stream_.close_when_sent();
   } else if (draining_ || !conversation_->wants_input()) {
     stream_.pause();

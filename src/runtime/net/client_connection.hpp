@@ -16,6 +16,8 @@ class ClientConnectionOwner {
  public:
   virtual ~ClientConnectionOwner() = default;
   virtual void on_asked(ClientConnection& connection, gateway::Asked&& asked) = 0;
+  /// The client has closed its direction, or is being dismissed. This may be reported more than once.
+  virtual void on_leaving(ClientConnection&) {}
   virtual void on_gone(ClientConnection& connection, std::string_view why) = 0;
   /// Returns the context for a client that begins TLS; none on an open node.
   virtual std::optional<security::TlsContext> tls_context() const = 0;
@@ -92,7 +94,7 @@ class ClientConnection final : private StreamOwner {
   bool draining_ = false;  ///< nothing is read until the recheck
   bool feeding_ = false;
   bool certified_ = false;  ///< the conversation has a certificate's user
-  bool limited_ = false;  ///< paused by its user's limits until the next tick
+  bool limited_ = false;    ///< paused by its user's limits until the next tick
   const Instant accepted_;
   std::optional<Instant> recheck_by_;
   std::optional<Error> refusal_;  ///< to be sent when the client has been heard

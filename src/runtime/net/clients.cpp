@@ -43,6 +43,7 @@ void Clients::answer(port::ClientToken token, port::ClientReply&& reply) {
   if (asked == nullptr) return;
   requests_.on_answered(asked->kind, loop_.lately() - asked->since, reply);
   const bool watch = RequestMetrics::is_watch(asked->kind);
+  if (asked->kind == RequestMetrics::Kind::feed) feed_reads_.erase({asked->connection, token.value});
   if (auto* connection = connections_.find(asked->connection)) (*connection)->reply(asked->id, std::move(reply));
   asked_.erase(token.value);
   watches_ -= watch;
@@ -95,6 +96,7 @@ void Clients::tick() {
 }
 
 void Clients::cut_off(ClientConnection& connection, std::string_view why) {
+  on_leaving(connection);
   if (connection.closing() || connection.is_turned_away()) {
     ++dismissed_count_;
   } else {
@@ -117,11 +119,19 @@ void Clients::on_asked(ClientConnection& connection, gateway::Asked&& asked) {
   }
   watches_ += watch;
   const port::ClientToken token{asked_.insert({connection.number(), id, kind, loop_.lately()})};
+  if (kind == RequestMetrics::Kind::feed) feed_reads_.emplace(connection.number(), token.value);
   sink_.on_asked(token, std::move(request), loop_.wall_lately(), priority);
+}
+
+void Clients::on_leaving(ClientConnection& connection) {
+  auto read = feed_reads_.lower_bound({connection.number(), 0});
+  for (; read != feed_reads_.end() && read->first == connection.number(); read = feed_reads_.erase(read))
+    sink_.handle(port::ClientGone{{read->second}});
 }
 
 void Clients::on_gone(ClientConnection& connection, std::string_view) {
   if (connections_.find(connection.number()) == nullptr) return;
+  on_leaving(connection);
   if (connection.closing()) ++dismissed_count_;
   gone_.push_back(connection.number());
 }

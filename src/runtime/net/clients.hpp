@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "base/slot_table.hpp"
@@ -84,6 +85,7 @@ class Clients final : public ClientConnectionOwner {
   };
 
   void on_asked(ClientConnection& connection, gateway::Asked&& asked) override;
+  void on_leaving(ClientConnection& connection) override;
   void on_gone(ClientConnection& connection, std::string_view why) override;
   std::optional<security::TlsContext> tls_context() const override { return credentials_.for_clients(); }
   void on_tls_refused(ClientConnection& connection, std::string_view why) override;
@@ -107,6 +109,8 @@ class Clients final : public ClientConnectionOwner {
   std::map<Address, std::unique_ptr<Listener>> listeners_;
   SlotTable<std::unique_ptr<ClientConnection>> connections_;
   SlotTable<Asked> asked_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>>
+      feed_reads_;                       ///< the connections and tokens of those among `asked_`
   std::vector<std::uint64_t> gone_;      ///< to be destroyed when none of their calls is under way
   std::deque<std::uint64_t> anonymous_;  ///< oldest first; some may be gone or have logged in since the last tick
   RequestMetrics requests_;

@@ -68,7 +68,8 @@ void FeedReader::keep_reading(Instant until) {
   world_.agenda().after(pause, [this, until] {
     if (world_.now() >= until || is_verifying_) return;
     request.timeout = 1ms * static_cast<int>(1 + random_.below(3000));
-    world_.host(random_.below(world_.hosts())).ask(request, [this, until](const auto& reply) {
+    if (token_.empty() || random_.chance(1, 5)) host_ = random_.below(world_.hosts());
+    world_.host(host_).ask(next_request(), [this, until](const auto& reply) {
       if (is_verifying_) return;
       apply(reply, !random_.chance(1, 10));
       keep_reading(until);
@@ -78,18 +79,34 @@ void FeedReader::keep_reading(Instant until) {
 
 bool FeedReader::poll(HostIndex host, bool saves_position) {
   request.timeout = 1ms;
-  return apply(world_.ask(host, request), saves_position);
+  return apply(world_.ask(host, next_request()), saves_position);
+}
+
+port::FeedRequest FeedReader::next_request() {
+  port::FeedRequest next = request;
+  next.position_token = std::exchange(token_, {});
+  if (!next.position_token.empty()) next.position.clear();
+  position_bytes += next.position.size() + next.position_token.size();
+  return next;
+}
+
+void FeedReader::on_failure(const Error& error) {
+  last_error = error;
+  if (error.code == ErrorCode::invalid && !error.message.contains("has no consumer")) report(error.message);
+  if (error.code != ErrorCode::position_expired) return;
+  restarts += error.message;
+  request.position.clear();
+  std::uint64_t suspensions = 0;
+  for (HostIndex host = 0; host < world_.hosts(); ++host)
+    suspensions += world_.host(host).noticed(port::NoticeKind::link_suspended);
+  if (!request.consumer.empty() && error.message.contains("reaped") && suspensions == 0 && world_.losses().empty())
+    report("the position of a consumer has expired: " + error.message);
 }
 
 bool FeedReader::apply(const std::optional<port::ClientReply>& reply, bool saves_position) {
   if (!reply) return false;
   if (const auto* failure = std::get_if<port::Failure>(&*reply)) {
-    last_error = failure->error;
-    if (last_error->code == ErrorCode::invalid) report(last_error->message);
-    if (last_error->code == ErrorCode::position_expired) {
-      restarts += last_error->message;
-      request.position.clear();
-    }
+    on_failure(failure->error);
     return false;
   }
   const auto& batch = std::get<port::FeedReply>(*reply);
@@ -106,10 +123,12 @@ bool FeedReader::apply(const std::optional<port::ClientReply>& reply, bool saves
     unsaved_.erase(change.key);
   }
   delivered += keys.size();
+  position_bytes += batch.position.size() + batch.token.size();
   if (saves_position)
-    request.position = batch.position;
+    request.position = batch.appends ? request.position + batch.position : batch.position;
   else
     unsaved_.merge(keys);
+  if (saves_position && uses_tokens) token_ = batch.token;
   request.from_now = false;
   return !batch.more;
 }
@@ -117,11 +136,15 @@ bool FeedReader::apply(const std::optional<port::ClientReply>& reply, bool saves
 std::string FeedReader::compare(HostIndex host, const Clocks& clocks) {
   auto stored = scan_all_kinds(world_, host);
   const auto info = world_.ask(host, port::InfoRequest{});
-  if (!stored || !info) return "the cluster cannot be scanned";
+  const auto ring = ring_of(world_);
+  if (!stored || !info || !ring) return "the cluster cannot be scanned";
   const WallTime now = std::get<port::InfoReply>(*info).time;
   for (const auto& [key, state] : copy) stored->try_emplace(key);
   for (const auto& [key, item] : *stored) {
-    if (request.bucket != port::every_bucket && key.bucket() != request.bucket && !copy.contains(key)) continue;
+    const bool is_own = (request.bucket == port::every_bucket || key.bucket() == request.bucket) &&
+                        ring->partition_of(key.token).value % request.share.workers == request.share.worker;
+    if (!is_own && copy.contains(key)) return fmt::format("the copy has {}, which is not for this reader", key.key());
+    if (!is_own) continue;
     // A position cannot tell of the loss of a write that was delivered after it.
     if (unsaved_.contains(key) && !world_.losses().empty()) continue;
     const port::KeyState state = copy.contains(key) ? copy.at(key) : port::KeyState{};
@@ -141,7 +164,9 @@ void FeedReader::verify(Duration within, const Clocks& clocks) {
   constexpr Duration missing_replica_timeout = 35s;  // only then does a position with its writes expire
   is_verifying_ = true;
   const auto ring = ring_of(world_);
-  if (!ring || !allows(world_, ring::Feature::change_feed)) return;
+  if (!ring || !allows(world_, request.share.workers > 1 ? ring::Feature::feed_segments : ring::Feature::change_feed))
+    return;
+  if (ring->policy().sites.find_consumer(request.consumer) == nullptr) request.consumer.clear();
   request.limit = 0;
   std::string fault = "no member is ready";
   for (const Instant end = world_.now() + within + missing_replica_timeout; !fault.empty() && world_.now() < end;) {
@@ -157,5 +182,45 @@ void FeedReader::verify(Duration within, const Clocks& clocks) {
 }
 
 void FeedReader::report(const std::string& fault) { verdict_.report(feed_rule, 0, fault); }
+
+FeedReaders::FeedReaders(World& world, std::uint64_t seed, Verdict& verdict) : world_(world), random_(~seed * 191) {
+  if (random_.chance(3, 4)) consumer_ = {.kind = ring::SitesChange::Kind::add_consumer, .name = "index"};
+  if (consumer_ && random_.chance(1, 2)) consumer_->buckets = {""};
+  const auto workers = static_cast<std::uint32_t>(
+      consumer_ ? 1 + random_.below(std::min(3U, world.config().node.partitions.value_or(3))) : 1);
+  for (std::uint32_t worker = 0; worker < workers; ++worker) {
+    FeedReader& reader = readers_.emplace_back(world, seed + (std::uint64_t{worker} << 32), verdict);
+    reader.uses_tokens = random_.chance(2, 3);
+    reader.request.share = {worker, workers};
+    if (consumer_) reader.request.consumer = consumer_->name;
+    if (consumer_ && !consumer_->buckets.empty()) reader.request.bucket = *consumer_->buckets.begin();
+  }
+}
+
+void FeedReaders::start(Instant until) {
+  if (consumer_) keep_adding(until);
+  for (FeedReader& reader : readers_) reader.start(until);
+}
+
+void FeedReaders::keep_adding(Instant until) {
+  world_.agenda().after(1ms * static_cast<int>(random_.below(2000)), [this, until] {
+    if (world_.now() >= until || !consumer_) return;
+    world_.host(random_.below(world_.hosts()))
+        .ask(port::PolicyRequest{ring::policy_change(*consumer_)}, [this, until](const auto&) { keep_adding(until); });
+  });
+}
+
+void FeedReaders::verify(Duration within, const Clocks& clocks) {
+  for (FeedReader& reader : readers_) reader.verify(within, clocks);
+  if (!std::exchange(consumer_, std::nullopt)) return;
+  const ring::SitesChange removal{
+      .kind = ring::SitesChange::Kind::remove, .name = "index", .scope = ring::SitesChange::Scope::reader};
+  for (const Instant end = world_.now() + within; world_.now() < end; world_.run_for(100ms)) {
+    const auto ring = ring_of(world_);
+    if (!ring || ring->policy().sites.find_consumer(removal.name) == nullptr) break;
+    world_.ask(random_.below(world_.hosts()), port::PolicyRequest{ring::policy_change(removal)});
+  }
+  for (FeedReader& reader : readers_) reader.request.consumer.clear();
+}
 
 }  // namespace starling::sim

@@ -41,6 +41,7 @@ struct MixEvent {
     trace.mix(event.payload ? *event.payload : event.payload.error().message);
   }
   void operator()(const port::ChunksSwept& event) const { mix(event.ticket); }
+  void operator()(const port::ClientGone&) const {}
 
  private:
   void mix(port::Ticket ticket) const {

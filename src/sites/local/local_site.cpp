@@ -82,8 +82,9 @@ void LocalSite::survey(const std::vector<PartitionId>& partitions, std::function
   survey_replicas(runner_, asked, std::move(then));
 }
 
-void LocalSite::confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations) {
-  report_to_owners<wire::ConsumerConfirmed>(runner_, consumer, confirmations);
+void LocalSite::confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations,
+                        const std::optional<Bytes>& bucket) {
+  report_to_owners<wire::ConsumerConfirmed>(runner_, consumer, confirmations, bucket);
 }
 
 void LocalSite::deliver(ClusterId source, const std::vector<wire::LinkDelivered::Partition>& partitions,

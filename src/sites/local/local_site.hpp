@@ -45,20 +45,12 @@ class LocalSite {
     applier_.apply(source, partitions, std::move(then));
   }
   /// These two update the SiteProgress of all reachable replicas.
-  void confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations);
+  void confirm(const std::string& consumer, const std::vector<wire::Confirmation>& confirmations,
+               const std::optional<Bytes>& bucket = {});
   void deliver(ClusterId source, const std::vector<wire::LinkDelivered::Partition>& partitions,
                const std::optional<wire::Neighbours>& neighbours);
   /// Keeps this node's SiteProgress up to date. Call it about once a second.
   void poll();
-
-  /// Returns a number that changes with each durable write at this node. Take it before reading.
-  std::uint64_t write_stamp(bool registers_only = false) const { return writes_.stamp(registers_only); }
-  /// Calls back once the stamp of any of these nodes differs or one of them is lost, or after `wait`. It takes some
-  /// milliseconds at least, so that writes form batches.
-  void await_write(const std::map<NodeId, std::uint64_t>& stamps, Duration wait, std::function<void()> then,
-                   bool registers_only = false) {
-    writes_.await(stamps, wait, registers_only, std::move(then));
-  }
 
   /// Sets the handler for a kind of Runner::call(). It gets only the requests that pass identify_caller(), and must
   /// check their contents.

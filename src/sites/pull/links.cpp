@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::uint64_t confirmation_overdue_ms = 5s / 1ms;
 constexpr Duration poll_gap_max = 4s;
+/// A reader of the feed that waits for changes confirms its position every few seconds.
+constexpr Duration reader_absence = 30s;
 
 /// Returns at most how many rows of the replica were written after all those of `known`.
 std::uint64_t rows_newer_than(const causal::Seen& known, const storage::PartitionSurvey& replica) {
@@ -111,7 +113,7 @@ wire::LinkResyncReply Links::resync(const wire::LinkResync& request) {
 }
 
 bool Links::is_overdue(const ring::Consumer& consumer, PartitionId partition) const {
-  const wire::Confirmation* known = local_.progress().confirmation(consumer.name, partition);
+  const wire::Confirmation* known = local_.progress().confirmation(consumer, partition);
   return known != nullptr && known->delivered_ms + confirmation_overdue_ms < runner_.view().time.earliest.unix_ms;
 }
 
@@ -141,14 +143,14 @@ void Links::estimate_backlogs(const storage::MeasureAnswer& size, const Result<s
     for (const storage::PartitionSurvey& replica : survey->partitions) {
       if (!is_overdue(consumer, replica.partition)) continue;
       const causal::Seen confirmed =
-          causal::resolve(local_.progress().confirmation(consumer.name, replica.partition)->seen, replica.seen);
+          causal::resolve(local_.progress().confirmation(consumer, replica.partition)->seen, replica.seen);
       backlogs_[{consumer.name, replica.partition}] = row_bytes * rows_newer_than(confirmed, replica);
     }
   }
 }
 
 wire::Confirmation Links::progress_of(const ring::Consumer& consumer, PartitionId partition) const {
-  const wire::Confirmation* known = local_.progress().confirmation(consumer.name, partition);
+  const wire::Confirmation* known = local_.progress().confirmation(consumer, partition);
   if (known == nullptr) return {partition};
   const auto backlog = backlogs_.find({consumer.name, partition});
   return {.partition = partition,
@@ -186,8 +188,12 @@ std::vector<wire::LinkReport> Links::reports(const port::View& view) const {
     for (const PartitionId id : pulled_) {
       add_progress(report, progress_of(consumer, id), view.time.earliest.unix_ms, unknown_lag);
       // The clocks may have been set back since its last confirmation.
-      const Duration silence = view.now - local_.progress().heard_at(consumer.name, id).value_or(view.now);
+      const std::optional<Instant> heard_at = local_.progress().heard_at(consumer, id);
+      const Duration silence = view.now - heard_at.value_or(view.now);
       report.lag_ms = std::max<std::uint64_t>(report.lag_ms, silence / 1ms);
+      if (consumer.is_site()) continue;
+      if (heard_at) report.silent_ms = std::max(report.silent_ms, static_cast<std::uint64_t>(silence / 1ms + 1));
+      report.unread += !heard_at || silence > reader_absence ? 1 : 0;
     }
   }
   // A lag from before an absence may only be this node's own, and would suspend a link that works.

@@ -113,7 +113,7 @@ Result<storage::RemainingKeys> Replica::keys_to_read(const wire::PartitionRead& 
 }
 
 void Replica::on_read(NodeId, wire::ReplicaRead request, Callback<wire::ReplicaReadReply> then) {
-  wire::ReplicaReadReply reply{.write_stamp = writes_.stamp(/*registers_only=*/false)};
+  wire::ReplicaReadReply reply{.write_stamp = writes_.stamp()};
   storage::ReadChanges command{.assumed_sites = std::move(request.assumed_sites), .bytes_max = request.bytes_max};
   struct Pass {
     wire::ReplicaBoot boot;
@@ -183,8 +183,8 @@ void Replica::on_confirmed(NodeId, wire::ConsumerConfirmed report, const Callbac
   if (runner_.ring().policy().sites.find_consumer(report.consumer) != nullptr)
     for (wire::Confirmation& confirmation : report.confirmations)
       if (check_owner(confirmation.partition))
-        progress_.confirm(report.consumer, std::move(confirmation), runner_.now(),
-                          runner_.view().time.earliest.unix_ms);
+        progress_.confirm(report.consumer, std::move(confirmation), runner_.now(), runner_.view().time.earliest.unix_ms,
+                          report.bucket);
   then(wire::Acknowledged{});
 }
 

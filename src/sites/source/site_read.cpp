@@ -202,7 +202,7 @@ class PendingRead : public std::enable_shared_from_this<PendingRead> {
   }
 
   void sleep() {
-    writes_.await(std::exchange(stamps_, {}), deadline_ - runner_.now(), /*registers_only=*/false,
+    writes_.await(std::exchange(stamps_, {}), deadline_ - runner_.now(),
                   std::bind_front(&PendingRead::begin_round, shared_from_this()));
   }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ensure.hpp"
+#include "base/hash.hpp"
 #include "causal/alias.hpp"
 #include "causal/retry_record.hpp"
 #include "causal/site_actor.hpp"
@@ -15,8 +16,8 @@ causal::VersionVector bound_for(ChangeTracker::Reader reader, const ReapedDots& 
   causal::VersionVector bound;
   if (reader == watch) bound = reaped.items;
   if (reader == replica || reader == link) bound = reaped.of_links();
-  if (reader == feed) bound = reaped.plain;
-  if (reader == replica || reader == feed || reader == register_feed) bound.join(reaped.registers);
+  if (reader == feed) bound = reaped.of_feed();
+  if (reader == replica || reader == register_feed) bound.join(reaped.registers);
   if (reader == replica) bound.join(reaped.internal);
   return bound;
 }
@@ -41,8 +42,9 @@ bool may_hide_delete(const causal::Object& stored, const causal::Object& incomin
 
 /// Returns the bounds for the tombstones that a merge drops, in case the sender has reaped them rather than replaced
 /// them. `alone`: the sender's own bounds do not come with the row.
-ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, const causal::Object& incoming,
-                           const ReapedDots& known, bool alone) {
+ReapedDots deletes_at_risk(const ring::Key& key, const causal::Object& stored, const causal::Object& incoming,
+                           const ReapedDots& known, std::span<const std::uint64_t> consumed_buckets, bool alone) {
+  const ring::KeyKind kind = key.kind;
   const auto is_new = [&](const causal::Sibling& one) { return stored.find(one.dot) == nullptr; };
   const bool brings_write = std::ranges::any_of(incoming.siblings, is_new);
   ReapedDots at_risk;
@@ -55,7 +57,7 @@ ReapedDots deletes_at_risk(ring::KeyKind kind, const causal::Object& stored, con
     };
     if (ring::is_item(kind)) at_risk.items.advance(old.dot);
     if (!brings_write)
-      at_risk.add_tombstone(kind, old.dot);
+      at_risk.add_tombstone(key, old.dot, consumed_buckets);
     else if (alone && ring::holds_plain_values(kind) && std::ranges::none_of(incoming.siblings, follows))
       at_risk.for_sites.advance(old.dot);
   }
@@ -91,6 +93,30 @@ void ChangeTracker::on_row_written(Partition partition, const ring::Key& key, co
                                    ClusterId origin, std::uint64_t now_ms) {
   if (!item_changes_.empty()) item_changes_.record(key, row, partition.seen, now_ms);
   if (!changes_.empty()) changes_.record(partition.id, key, row, origin, now_ms);
+  if (ring::holds_plain_values(key.kind))
+    note_written({partition.id, Written::Kind::plain, hash64(key.bucket())});
+  else if (ring::is_register(key.kind))
+    note_written({partition.id, Written::Kind::registers, hash64(key.bucket())});
+  else
+    note_written({partition.id, Written::Kind::internal});
+}
+
+void ChangeTracker::note_written(Written written) {
+  if (reports_writes_ && (written_.empty() || written_.back() != written)) written_.push_back(written);
+}
+
+void ChangeTracker::on_bucket_confirmed(PartitionId partition, std::uint64_t bucket,
+                                        const causal::VersionVector& confirmed) {
+  ReapedDots& bounds = states_[partition].reaped;
+  const auto lower = bounds.lower_by_bucket.find(bucket);
+  if (lower == bounds.lower_by_bucket.end()) return;
+  const auto is_needless = [&](const auto& entry) {
+    return confirmed[entry.first] >= std::max(bounds.plain[entry.first], bounds.registers[entry.first]);
+  };
+  if (std::ranges::none_of(lower->second, is_needless)) return;
+  unsaved_.try_emplace(partition, bounds);
+  std::erase_if(lower->second, is_needless);
+  if (lower->second.empty()) bounds.lower_by_bucket.erase(lower);
 }
 
 void ChangeTracker::on_tombstones_reaped(PartitionId partition, const ReapedDots& tombstones,
@@ -99,10 +125,11 @@ void ChangeTracker::on_tombstones_reaped(PartitionId partition, const ReapedDots
   reaped_ms_ = std::max(reaped_ms_, written_ms);
 }
 
-bool ChangeTracker::on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
+bool ChangeTracker::on_merging(PartitionId partition, const ring::Key& key, const causal::Object& stored,
                                const causal::Object& incoming, Source source) {
-  raise(partition, deletes_at_risk(kind, stored, incoming, reaped(partition), source != Source::page));
-  return source == Source::repair && ring::holds_plain_values(kind) && may_hide_delete(stored, incoming);
+  raise(partition,
+        deletes_at_risk(key, stored, incoming, reaped(partition), consumed_buckets_, source != Source::page));
+  return source == Source::repair && ring::holds_plain_values(key.kind) && may_hide_delete(stored, incoming);
 }
 
 void ChangeTracker::on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot) {
@@ -118,7 +145,7 @@ bool ChangeTracker::on_adopting_pull(Partition partition, const causal::Seen& pu
   const auto& [id, own] = partition;
   if (may_lack_deletes({id, pulled}, Reader::watch, own)) ++states_[id].item_generation;
   if (!may_lack_deletes({id, pulled}, Reader::replica, own)) return false;
-  changes_.forget(id);
+  drop_change_cache(id);
   reaped_ms_ = std::max(reaped_ms_, unix_ms);
   // The sender has deferred these dots.
   if (is_linked) states_[id].uncompared.join(pulled.intersection(causal::aliases_of(own.without(pulled))));
@@ -137,7 +164,7 @@ void ChangeTracker::on_adopting_offer(Partition partition, const causal::Offer& 
     if (!causal::is_of_site(actor, site)) raise(partition.id, {.imported = causal::VersionVector({{actor, 1}})});
   if (!offer.compared) return;
   raise_resynced(partition, {.resynced = gained.maxima()});
-  changes_.forget(partition.id);
+  drop_change_cache(partition.id);
 }
 
 void ChangeTracker::raise(PartitionId partition, const ReapedDots& bounds) {
@@ -145,6 +172,8 @@ void ChangeTracker::raise(PartitionId partition, const ReapedDots& bounds) {
   if (present.covers(bounds)) return;
   unsaved_.try_emplace(partition, present);
   present.join(bounds);
+  std::erase_if(present.lower_by_bucket,
+                [this](const auto& entry) { return !std::ranges::contains(consumed_buckets_, entry.first); });
 }
 
 void ChangeTracker::raise_resynced(Partition partition, const ReapedDots& bounds) {
@@ -156,11 +185,20 @@ void ChangeTracker::raise_resynced(Partition partition, const ReapedDots& bounds
 
 void ChangeTracker::drop_caches(PartitionId partition) {
   ++states_[partition].item_generation;
+  drop_change_cache(partition);
+}
+
+void ChangeTracker::drop_change_cache(PartitionId partition) {
   changes_.forget(partition);
+  note_written({partition, Written::Kind::unknown});
 }
 
 bool ChangeTracker::may_lack_deletes(Partition partition, Reader reader, const causal::Seen& since) const {
   return !since.covers(partition.seen, bound_for(reader, reaped(partition.id)));
+}
+
+bool ChangeTracker::may_lack_deletes(Partition partition, BytesView bucket, const causal::Seen& since) const {
+  return !since.covers(partition.seen, reaped(partition.id).of_feed(hash64(bucket)));
 }
 
 ChangeTracker::Arrival ChangeTracker::arrival_of(Partition partition, const causal::Seen& values) const {

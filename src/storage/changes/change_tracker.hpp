@@ -5,11 +5,13 @@
 #include <optional>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "causal/offer.hpp"
 #include "storage/changes/change_cache.hpp"
 #include "storage/changes/item_changes.hpp"
 #include "storage/changes/reaped_dots.hpp"
+#include "storage/changes/written.hpp"
 
 namespace starling::storage {
 
@@ -95,18 +97,29 @@ class ChangeTracker {
     (states_[partition].reaped.*reaped_bounds.at(bound)).rebase(baseline);
   }
 
+  /// Sets the hashes of the buckets to which consumers are limited. These have bounds of their own.
+  void set_consumed_buckets(std::vector<std::uint64_t> buckets) { consumed_buckets_ = std::move(buckets); }
+  std::span<const std::uint64_t> consumed_buckets() const { return consumed_buckets_; }
+
+  /// From now on, collects what take_written() returns.
+  void report_writes() { reports_writes_ = true; }
+  bool has_written() const { return !written_.empty(); }
+  std::vector<Written> take_written() { return std::exchange(written_, {}); }
+
   // --- Events ---
 
   /// Returns whether on_row_written() is needed.
-  bool has_readers() const { return !changes_.empty() || !item_changes_.empty(); }
+  bool has_readers() const { return reports_writes_ || !changes_.empty() || !item_changes_.empty(); }
   /// `partition.seen` already has the row's dots. `origin`: the site from which a link has brought the row, or zero.
   void on_row_written(Partition partition, const ring::Key& key, const causal::Object& row, ClusterId origin,
                       std::uint64_t now_ms);
   /// `written_ms`: when the newest of them was written, since 1970.
   void on_tombstones_reaped(PartitionId partition, const ReapedDots& tombstones, std::uint64_t written_ms);
+  /// All consumers of the bucket have confirmed these dots, so its own bound need not be below them.
+  void on_bucket_confirmed(PartitionId partition, std::uint64_t bucket, const causal::VersionVector& confirmed);
   /// Call it before a row with a tombstone is joined with `incoming`. Returns whether the result needs a tombstone with
   /// a new dot, because the bounds would also expire the feed's consumers, for whom nothing is reaped.
-  [[nodiscard]] bool on_merging(PartitionId partition, ring::KeyKind kind, const causal::Object& stored,
+  [[nodiscard]] bool on_merging(PartitionId partition, const ring::Key& key, const causal::Object& stored,
                                 const causal::Object& incoming, Source source);
   /// A value has gone without a tombstone. `seen` is about to gain `dot`, which stands for the delete.
   void on_value_lost(PartitionId partition, ring::KeyKind kind, causal::Dot dot);
@@ -126,6 +139,8 @@ class ChangeTracker {
 
   /// Returns whether a reader at `since` may have missed a delete among `partition.seen` that no row shows.
   bool may_lack_deletes(Partition partition, Reader reader, const causal::Seen& since) const;
+  /// Does the same for a reader of the feed that follows only this bucket.
+  bool may_lack_deletes(Partition partition, BytesView bucket, const causal::Seen& since) const;
   /// Tells how far values that a reader has got from another replica have reached this one.
   Arrival arrival_of(Partition partition, const causal::Seen& values) const;
   /// Returns the dots that the other replicas' resync has not compared, as a refused offer or a pull shows. No
@@ -163,11 +178,16 @@ class ChangeTracker {
   /// Like raise(), for bounds that may include ReapedDots::resynced.
   void raise_resynced(Partition partition, const ReapedDots& bounds);
   void drop_caches(PartitionId partition);
+  void drop_change_cache(PartitionId partition);
+  void note_written(Written written);
 
   ChangeCache changes_;
   ItemChanges item_changes_;
   std::map<PartitionId, State> states_;
   std::map<PartitionId, ReapedDots> unsaved_;  ///< the partitions whose bounds have risen, with their saved ones
+  std::vector<std::uint64_t> consumed_buckets_;
+  bool reports_writes_{};
+  std::vector<Written> written_;
   std::uint64_t reaped_ms_{};
   std::optional<std::uint64_t> saved_reaped_ms_;  ///< unset if the record has to be written
 };

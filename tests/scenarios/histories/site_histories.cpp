@@ -405,6 +405,18 @@ std::vector<Violation> feed_behind_reaping() {
   return scene.judge();
 }
 
+std::vector<Violation> feed_beside_stale_replica() {
+  LinkedPair scene;
+  World& world = scene.world(0);
+  FeedReader reader(world, 1, scene.verdict);
+  for (int polls = 0; polls < 50; ++polls) reader.poll(0);
+  world.host(0).disk().stall(5s);
+  const auto written = world.ask(1, port::PutRequest{.key = ring::Key::make("other", "key").value(), .value = "v"});
+  if (std::holds_alternative<port::PutReply>(written.value()) && reader.poll(0) && reader.copy.empty())
+    scene.verdict.report("change feed", 0, "a reader that has caught up lacks a done write");
+  return scene.judge();
+}
+
 constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::tombstones_not_sent, "crossing", "a key is deleted at one site", delete_crosses},
     {Bug::offer_adopted_early, "no lost row", "a replica of the sink has missed rows", replica_misses_linked_rows},
@@ -431,6 +443,7 @@ constexpr auto of_sites = std::to_array<PlantedHistory>({
     {Bug::version_ignores_term, "fencing", "the new home's clocks are behind", forced_promotion_with_slow_clocks},
     {Bug::feed_skips_unread, "change feed", "a partition takes several pages", feed_in_small_pages},
     {Bug::feed_ignores_reaping, "change feed", "a reader pauses while a delete is reaped", feed_behind_reaping},
+    {Bug::feed_trusts_one_replica, "change feed", "one replica lacks a done write", feed_beside_stale_replica},
 });
 
 }  // namespace

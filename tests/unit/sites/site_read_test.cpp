@@ -15,7 +15,7 @@ struct ReadingSite : Members {
       wire::PartitionPage page{.replica = {node}, .rows = rows};
       if (request.partitions.at(0).resync) page.resync_held.emplace();
       if (recovering.contains(node)) page.error = Error{ErrorCode::not_ready, "recovering"};
-      wire::ReplicaReadReply answer{.write_stamp = nodes.at(node).writes.stamp(false)};
+      wire::ReplicaReadReply answer{.write_stamp = nodes.at(node).writes.stamp()};
       if (walks || page.resync_held) answer.held.push_back({page.partition, dots_of({node.value})});
       if (has_news) answer.found.pages.push_back(page);
       return answer;
@@ -82,8 +82,8 @@ TEST_CASE_FIXTURE(ReadingSite, "a read without news waits for a write at the rep
   SUBCASE("a write") {
     has_news = true;
     at({1}, [](Member& member) {
-      REQUIRE(member.writes.count(false));
-      member.writes.wake(false);
+      REQUIRE(member.writes.count());
+      member.writes.wake();
     });
     pass(50ms);
     CHECK(reply.value().pages.size() == 1);

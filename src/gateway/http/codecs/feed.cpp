@@ -15,20 +15,25 @@ namespace starling::gateway::http {
 
 namespace {
 
-/// Returns the position in a request's body; empty for none.
-Result<Bytes> read_feed_position(BytesView body) {
+/// Reads the position or the token in a request's body.
+Result<> read_feed_body(BytesView body, op::ReadFeed& read) {
   const auto object = body.empty() ? Json::object() : JsonReader().read(body, "the body");
   if (!object) return std::unexpected(object.error());
   if (!object->is_object()) return fail(ErrorCode::malformed, R"(the body must be {"position": "..."}, or empty)");
-  for (const auto& member : object->items())
-    if (member.key() != "position")
-      return fail(ErrorCode::invalid, fmt::format("the body takes only a position, not {}: options go in the query",
-                                                  gateway::quoted(member.key())));
-  const Json text = object->value("position", Json());
-  if (text.is_null()) return Bytes();
-  if (auto position = text.is_string() ? from_base64(text.get<std::string>()) : std::nullopt)
-    return *std::move(position);
-  return fail(ErrorCode::invalid, "position must be as an earlier response had it");
+  for (const auto& [name, text] : object->items()) {
+    if (name != "position" && name != "token")
+      return fail(ErrorCode::invalid,
+                  fmt::format("the body takes only a position or a token, not {}: options go in the query",
+                              gateway::quoted(name)));
+    if (text.is_null()) continue;
+    auto bytes = text.is_string() ? from_base64(text.get_ref<const std::string&>()) : std::nullopt;
+    if (!bytes) return fail(ErrorCode::invalid, name + " must be as an earlier response had it");
+    if (read.from_now && !bytes->empty())
+      return fail(ErrorCode::invalid, fmt::format("from_now and {} exclude each other: send one of them", name));
+    (name == "token" ? read.position_token : read.position) = *std::move(bytes);
+  }
+  if (read.position.empty() || read.position_token.empty()) return {};
+  return fail(ErrorCode::invalid, "position and token exclude each other: send one of them");
 }
 
 /// The position is in the body, because it is too long for a query.
@@ -39,13 +44,7 @@ class FeedCodec final : public Codec {
   Result<Body> decode_head(Operation&) override { return Body::document; }
 
   Result<> decode_body(Operation& operation, Bytes body) override {
-    auto position = read_feed_position(body);
-    if (!position) return std::unexpected(position.error());
-    auto& read = std::get<op::ReadFeed>(operation.action);
-    if (read.from_now && !position->empty())
-      return fail(ErrorCode::invalid, "from_now and position exclude each other: send one of them");
-    read.position = *std::move(position);
-    return {};
+    return read_feed_body(body, std::get<op::ReadFeed>(operation.action));
   }
 
   Response encode(const Call& call, Outcome&& outcome) override {

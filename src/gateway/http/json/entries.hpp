@@ -95,6 +95,8 @@ struct FeedEntry : Document {
     JSON_FIELD("key", Bytes, always, change.entry.key, "The key, or an item's sort key");
     JSON_FIELD("atomic", Flag, always, change.atomic, "It is an atomic key or item");
     JSON_FIELD("found", Flag, always, change.entry.found, "False if it was deleted or has expired");
+    JSON_FIELD("expired", Flag, unless_empty, change.expired,
+               "Its time to live has ended. Absent where the cluster no longer knows that");
     JSON_FIELD("values", Array<Content>, always, change.entry.values,
                "No value, one value, or siblings. Empty with the parameter `keys`, and for a Redis collection");
     JSON_FIELD("context", Opaque, always, change.entry.context,
@@ -113,6 +115,10 @@ struct EntryFeed : Document {
     JSON_FIELD("changes", Array<FeedEntry>, always, changes, "In no order. A key appears at most once");
     JSON_FIELD("position", Opaque, always, reply.position, "For the body of the next request");
     JSON_FIELD("more", Flag, always, reply.more, "Further changes may be waiting");
+    JSON_FIELD("token", Opaque, unless_empty, reply.token,
+               "Can stand for the position in the next request to this node. Never store it");
+    JSON_FIELD("appends", Flag, unless_empty, reply.appends,
+               "Only after a request with a token: `position` is to be appended to the previous one");
   }
 };
 

@@ -94,6 +94,7 @@ FeedEntryView FeedEntryView::of(const Call& call, const port::KeyState& state, s
   FeedEntryView view{
       .bucket = key.bucket(),
       .atomic = ring::is_register(key.kind),
+      .expired = state.expired,
       .entry = {.collection = key.collection(), .key = key.key(), .found = !state.deleted, .context = state.context},
       .redis = {.type = state.type},
       .ttl_ms = ttl_of_key(state.ttls_ms)};

@@ -85,6 +85,7 @@ struct FeedEntryView {
 
   BytesView bucket;
   bool atomic{};
+  bool expired{};
   EntryView entry{};
   AtomicEntryView redis{};  ///< has the type and the elements of a Redis collection
   std::uint64_t ttl_ms{};
