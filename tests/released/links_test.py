@@ -1,5 +1,8 @@
 """Linked sites, feed positions and idempotency keys, while one site after the other is upgraded."""
 
+import concurrent.futures
+import re
+
 import two_releases
 import sites_harness  # on the path that two_releases sets
 from idempotency_test import send
@@ -43,7 +46,7 @@ class Links(sites_harness.SitesTest):
 
     def test_a_feed_position_and_idempotency_keys_outlast_the_upgrade(self):
         site = self.site("alone", secured=False, program=RELEASED["kvnode"])
-        site.kvcli("feed", "add", "search")
+        site.kvcli("-b", "ignored", "feed", "add", "search")
         read = "feed", "read", "--consumer", "search", "--position-file", self.root / "position", "--once"
         first = site.members[0]
         for target in OVERWRITES:
@@ -60,6 +63,25 @@ class Links(sites_harness.SitesTest):
                 self.wait_until(lambda: send(*repeat)[0] == 200)
             self.assertEqual((site.values("replaced"), site.kvcli("atomic", "get", "replaced").stdout),
                              (["new"], "new\n"))
+        self.wait_until(lambda: site.kvcli("cluster", "upgrade", "finish", "--yes"), tolerate=AssertionError)
+        site.kvcli("-b", "ignored", "feed", "add", "search")
+        keys, position = [f"new {number}" for number in range(20)], (self.root / "position").read_text().strip()
+        for key in keys:
+            site.put(key, "v")
+        lines = "".join(site.kvcli("feed", "read", "--consumer", "search", "--positions", "--position", position,
+                                   "--worker", worker, "--workers", 2, "--once").stdout for worker in (0, 1))
+        self.assertCountEqual(re.findall(r"\t(new \d+|gone 0)\t", lines), keys)
+
+    def test_a_write_wakes_a_reader_in_every_mix(self):
+        site = self.site("alone", secured=False, program=RELEASED["kvnode"])
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for number, _ in enumerate(upgrade(site)):
+                for reader in site.members:
+                    position = self.wait_until(lambda: reader.call("feed.read", {"from_now": True})[b"position"],
+                                               tolerate=Exception)
+                    waiting = pool.submit(reader.call, "feed.read", {"position": position, "timeout_ms": 8000})
+                    site.put(key := f"{number} {reader.name}", "v")
+                    self.assertIn(key.encode(), [change[b"key"] for change in waiting.result()[b"changes"]])
 
 
 if __name__ == "__main__":

@@ -6,7 +6,9 @@ import json
 import pathlib
 import re
 import shlex
+import subprocess
 import threading
+import time
 import types
 
 import harness
@@ -98,6 +100,87 @@ class Open(secured.SecuredTest):
                                     ("consumer=nobody", None, "kvcli feed add nobody")]:
             self.assertIn(advice, self.post(query, body, 400)["message"])
 
+    def test_a_program_that_fails_gets_its_batch_again(self):
+        self.client.mput({f"k{i}": "v" for i in range(300)})
+        self.client.collection("c").mput({f"k{i}": "v" for i in range(300)})
+        for name, words, count in [("feed", ["feed", "read", "--once"], 600), ("watch", ["item", "watch", "c"], 300)]:
+            words += ["--position-file", name]
+            crash = f"if test -e {name}.out; then head -n 9 > /dev/null; exit 7; fi; cat > {name}.out"
+            self.assertIn("status 7", self.run_words(*words, "--", "sh", "-c", crash, code=7).stderr)
+            self.assertIn("cannot be run", self.run_words(*words, "--", "no-such-program", code=1).stderr)
+            done = self.run_words(*words, "--count", str(count - 1), "--", "sh", "-c", f"cat >> {name}.out")
+            self.assertEqual((len(set((self.root / f"{name}.out").read_text().splitlines())), done.stderr), (count, ""))
+
+    def test_a_pipe_gets_a_warning_or_the_positions(self):
+        self.client.collection("c").put("old", "v")
+        for words in ["feed", "read", "--once"], ["item", "watch", "c", "--count", "1"]:
+            self.assertIn("-- PROGRAM", self.run_words(*words, "--position-file", words[0]).stderr)
+            first = self.run_words(*words, "--positions")
+            self.assertEqual(first.stderr, "")
+            self.client.collection("c").put(words[0], "v")
+            later = self.run_words(*words, "--position", first.stdout.split()[-1]).stdout
+            self.assertNotIn("old" if words[0] == "feed" else first.stdout.split()[0], later.split())
+            self.assertTrue(later)
+
+    def test_workers_share_a_consumer(self):
+        def listed():
+            return json.loads(self.run_words("-f", "json", "feed", "list").stdout)["links"][0]
+
+        def keys_of(worker):
+            feed = self.client.feed(consumer="search", bucket="docs", worker=worker, workers=3, wait=0)
+            return [change.key for batch in feed for change in batch.changes]
+
+        self.client.bucket("docs").mput({f"k{i}": "v" for i in range(300)})
+        self.run_words("-b", "docs", "feed", "add", "search")
+        self.wait_until(lambda: listed()["state"] == "absent")
+        keys = keys_of(0) + keys_of(1)
+        self.wait_until(lambda: "nobody reads 10 of its 32 partitions" in listed()["problem"])
+        self.assertCountEqual(keys + keys_of(2), [b"k%d" % i for i in range(300)])
+        self.wait_until(lambda: listed()["state"] == "running")
+        self.assertRegex(self.run_words("feed", "list").stdout, r"search +feed +running .* s ago +- +docs")
+        for query, advice in [("consumer=search", "other buckets"), ("worker=1", "both"), ("workers=2", "both"),
+                              ("worker=2&workers=2", "from 0"), ("worker=0&workers=33", "32 partitions")]:
+            self.assertIn(advice, self.post(query, None, 400)["message"])
+
+    def test_a_token_stands_for_the_position(self):
+        batch = self.post()
+        position = batch["position"]
+        for key in range(40):
+            self.client.put(str(key), "v", ttl=0.001 if key == 39 else None)
+            batch = self.post(body={"token": batch["token"]})
+            self.assertEqual([change["key"] for change in batch["changes"]], [str(key)])
+            position = position * batch.get("appends", False) + batch["position"]
+        self.assertTrue(batch["changes"][0]["expired"])
+        self.assertFalse(any(change["found"] for change in self.post(body={"position": position})["changes"]))
+        self.assertEqual(self.post("bucket=other", {"token": batch["token"]}),
+                         {"changes": [], "position": "", "more": True, "appends": True})
+
+        feed = self.client.feed(position=None, wait=0)
+        self.assertEqual(sum(not change.deleted for change in changes_of(feed).values()), 39)
+        self.server.stop()
+        self.server.start("ready:")
+        self.client.put("later", "v")
+        self.assertEqual([change.key for change in changes_of(feed).values() if not change.deleted], [b"later"])
+
+    def test_the_readers_of_a_client_that_has_gone_end(self):
+        def waiting():
+            metrics = exchange(connect(self.server), "GET", "/metrics")[1]
+            return int(re.search(rb"^starling_watches\S* (\d+)", metrics, re.M)[1])
+
+        body = json.dumps({"position": self.post()["position"]})
+        connections = [connect(self.server) for _ in range(5)]
+        for connection in connections:
+            connection.request("POST", "/v2/feed?timeout=60s", body)
+        reader = subprocess.Popen([secured.KVCLI, "-n", self.server.address, "-t", "30s", "feed", "read"])
+        self.wait_until(lambda: waiting() == 6)
+        reader.kill()
+        reader.wait()
+        for connection in connections:
+            connection.close()
+        began = time.monotonic()
+        self.wait_until(lambda: waiting() == 0)
+        self.assertLess(time.monotonic() - began, 20)
+
     def test_the_guide(self):
         for command, output in re.findall(r"^\$ kvcli (.*)\n((?:[^$`].*\n)*)", GUIDE, re.M):
             printed = self.run_words(*shlex.split(command)).stdout
@@ -124,9 +207,11 @@ class Secured(secured.SecuredTest):
         client.bucket("shop").upload("film", io.BytesIO(bytes(9 << 20)))
         [change] = changes_of(client.feed(bucket="shop", consumer="ann", wait=0)).values()
         self.assertEqual(client.open(change.value).read(3), bytes(3))
+        self.kvcli(node, "feed", "add", "bob")  # keeps the owner
         for options in ({}, {"bucket": ""}, {"bucket": "shop", "consumer": "bob"}):
             with self.assertRaisesRegex(starling.Refused, "DENIED"):
                 next(client.feed(**options))
+        self.assertIn("bob owns the feed's consumer 'bob'", self.kvcli(node, "user", "remove", "bob").stderr)
 
 
 if __name__ == "__main__":

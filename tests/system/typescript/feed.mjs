@@ -111,6 +111,26 @@ test("fromNow skips the present keys, and limit bounds a batch", async () => {
   ok(later.batches.every(({ changes }) => changes.length <= 7));
 });
 
+test("workers share the keys of a consumer", async () => {
+  const [bucket, keys] = [db.bucket("shared"), range(100).map(String)];
+  await bucket.putMany(keys.map((key) => [key, "v"]));
+  const parts = await Promise.all(range(3).map((worker) => read(bucket, { consumer: "search", worker, workers: 3 })));
+  ok(parts.every(({ changes }) => changes.length > 0));
+  deepEqual(parts.flatMap(({ changes }) => changes.map(({ key }) => key)).sort(), keys.sort());
+});
+
+test("an expired key is marked as such", async () => {
+  const bucket = db.bucket("expiry");
+  const { position } = await read(bucket, { fromNow: true });
+  await bucket.atomic.put("k", "v", { ttl: 500 });
+  let gone;
+  for await (const { changes } of bucket.feed({ position, signal: AbortSignal.timeout(60_000) })) {
+    gone = changes.find(({ deleted }) => deleted);
+    if (gone) break;
+  }
+  deepEqual([gone?.key, gone?.expired], ["k", true]);
+});
+
 test("mistakes are refused", async () => {
   throws(() => db.feed({ from_now: true }), /no option "from_now"/);
   await rejects(db.bucket("b").feed({ bucket: "other" }).next(), /no option "bucket"/);

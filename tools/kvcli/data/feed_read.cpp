@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/base64.hpp"
 #include "kvcli/data/following.hpp"
 #include "kvcli/documents/feed.hpp"
 
@@ -20,7 +21,7 @@ and whenever else it begins with all keys: discard what you have then. It also p
 
 struct FeedReadArguments {
   api::FeedOptions options;
-  std::string position_file;
+  Delivery delivery;
   std::uint64_t count{UINT64_MAX};
   bool once{};
   bool markers{};
@@ -51,37 +52,50 @@ void print_feed_marker(Format format, bool restart) {
   format == Format::json ? print_as<documents::FeedMarker>(restart) : print_line(restart ? "restart" : "caught up");
 }
 
+void print_feed_position(Format format, std::string_view position) {
+  format == Format::json ? print_as<documents::FeedPosition>(position)
+                         : print_fields({"position", to_base64(position)}, false);
+}
+
 ExitCode follow_feed(const Settings& settings, api::Client& client, const FeedReadArguments& arguments,
                      api::FeedOptions options) {
   using std::chrono::milliseconds;
+  const Delivery& delivery = arguments.delivery;
+  api::Feed feed(client, options);
+  bool restarts = options.position.empty() && !options.from_now;
   bool caught_up = false;
   for (std::uint64_t left = arguments.count; left > 0 && !(arguments.once && caught_up);) {
-    options.limit = left;
+    // A program may fail halfway through the first batch, and would never hear of the deletes of those keys.
     // An outage shows only when a request ends.
-    options.timeout = caught_up ? std::min(settings.timeout, milliseconds(30'000)) : milliseconds(1);
-    const auto poll = [&] { return api::Feed(client, options).poll(); };
+    feed.set_bounds(restarts && !delivery.program.empty() ? 1 : left,
+                    caught_up ? std::min(settings.timeout, milliseconds(30'000)) : milliseconds(1));
+    const auto poll = [&] { return feed.poll(); };
     const auto batch = arguments.once ? poll() : poll_through_outage("feed", "cluster", poll);
     if (!batch) {
       if (!arguments.markers || batch.error().code != api::ErrorCode::position_expired) return report(batch.error());
       options.position.clear();
       options.from_now = false;
+      feed = api::Feed(client, options);
+      restarts = true;
       continue;
     }
-    const bool restarts = options.position.empty() && !options.from_now;
-    if (arguments.markers && restarts) print_feed_marker(settings.format, true);
-    for (const api::FeedChange& change : batch->changes) print_feed_change(settings.format, change);
     const bool was_idle = caught_up && !restarts && batch->changes.empty();
     caught_up = !batch->more;
-    if (arguments.markers && caught_up && !was_idle) print_feed_marker(settings.format, false);
-    if (const ExitCode code = save_position(arguments.position_file, batch->position); code != ExitCode::ok)
-      return code;
-    options.position = batch->position;
+    const bool marks_start = arguments.markers && restarts, marks_end = arguments.markers && caught_up && !was_idle;
+    const auto print = [&] {
+      if (marks_start) print_feed_marker(settings.format, true);
+      for (const api::FeedChange& change : batch->changes) print_feed_change(settings.format, change);
+      if (marks_end) print_feed_marker(settings.format, false);
+      if (delivery.prints_positions) print_feed_position(settings.format, batch->position);
+    };
+    const bool has_news = marks_start || marks_end || !batch->changes.empty();
+    if (const ExitCode code = delivery.deliver(print, has_news, batch->position); code != ExitCode::ok) return code;
+    restarts = false;
     left -= batch->changes.size();
   }
   if (!options.consumer.empty()) {  // only a further request confirms the last position
-    options.limit = 1;
-    options.timeout = milliseconds(1);
-    (void)api::Feed(client, options).poll();
+    feed.set_bounds(1, milliseconds(1));
+    (void)feed.poll();
   }
   return ExitCode::ok;
 }
@@ -90,7 +104,10 @@ ExitCode read_feed(Session& session, api::Client& client, const FeedReadArgument
   const Settings& settings = session.settings;
   if (settings.r.kind != api::Level::Kind::standard && settings.r.kind != api::Level::Kind::quorum)
     return report({api::ErrorCode::invalid, {}, "the feed always reads a majority: omit -r"});
-  const auto position = load_position(arguments.position_file);
+  const Delivery& delivery = arguments.delivery;
+  if (!arguments.options.consumer.empty() && delivery.position_file.empty() && !delivery.prints_positions)
+    return report_usage("--consumer requires --position-file or --positions");
+  const auto position = delivery.begin(arguments.options.position);
   if (!position) return report(position.error());
   // The feed would take a wrong address for an outage, and wait forever.
   if (const auto probe = client.ring(); !probe && probe.error().code == api::ErrorCode::connection_lost)
@@ -106,12 +123,20 @@ ExitCode read_feed(Session& session, api::Client& client, const FeedReadArgument
 void add_feed_read_command(const Builder& build, CLI::App& feed) {
   auto arguments = std::make_shared<FeedReadArguments>();
   CLI::App* read = build.command(feed, "read", "Print all keys and items, and then each change", arguments, read_feed);
-  CLI::Option* file = read->add_option("--position-file", arguments->position_file,
-                                       "Save the position here, and resume from it, even with --from-now");
-  refuse_empty_value(file->type_name("FILE"));
+  CLI::Option* file = arguments->delivery.add_options(*read);
+  read->add_option("--position", arguments->options.position,
+                   "Resume from this position, which --positions has printed")
+      ->type_name("POSITION")
+      ->excludes(file);
   CLI::Option* consumer =
       read->add_option("--consumer", arguments->options.consumer, std::string(protocol::feed_consumer.help));
-  refuse_empty_value(consumer->type_name("NAME")->needs(file));
+  refuse_empty_value(consumer->type_name("NAME"));
+  CLI::Option* workers =
+      read->add_option("--workers", arguments->options.workers, std::string(protocol::feed_workers.help));
+  CLI::Option* worker =
+      read->add_option("--worker", arguments->options.worker, std::string(protocol::feed_worker.help));
+  workers->check(tools::whole_number(1))->type_name("N")->needs(worker);
+  worker->check(tools::whole_number(0))->type_name("I")->needs(workers);
   read->add_flag("--from-now", arguments->options.from_now, std::string(protocol::feed_from_now.help));
   read->add_flag("--keys-only", arguments->options.keys_only, std::string(protocol::keys_only.help));
   read->add_flag("--once", arguments->once, "Exit once no further changes are waiting, and fail in an outage");
@@ -120,7 +145,7 @@ void add_feed_read_command(const Builder& build, CLI::App& feed) {
       ->type_name("N");
   read->add_flag("--markers", arguments->markers,
                  "Restart if the position has expired, and print 'restart' and 'caught up' lines");
-  read->footer(feed_read_footer);
+  read->footer(feed_read_footer + std::string(delivery_help));
 }
 
 }  // namespace starling::cli

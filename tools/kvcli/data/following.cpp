@@ -1,30 +1,106 @@
 #include "kvcli/data/following.hpp"
 
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
 #include <cerrno>
+#include <cstdio>
+#include <cstring>
 #include <fstream>
+#include <memory>
 
 #include "backup/private_file.hpp"
 #include "base/base64.hpp"
 
 namespace starling::cli {
+namespace {
 
-api::Result<std::string> load_position(const std::string& path, std::string text) {
-  if (!path.empty()) {
-    std::ifstream file(path);
+ExitCode report_invalid(std::string message) { return report({api::ErrorCode::invalid, {}, std::move(message)}); }
+
+mode_t type_of_output() {
+  struct stat status {};
+  return fstat(STDOUT_FILENO, &status) == 0 ? status.st_mode & S_IFMT : 0;
+}
+
+/// Runs the program with `input` on its standard input. A file in memory spares both sides the care that a pipe needs.
+ExitCode run_program(std::vector<std::string> words, std::string_view input) {
+  const auto cannot_run = [&](int error) {
+    return report_invalid(fmt::format("'{}' cannot be run: {}", words.front(), std::strerror(error)));
+  };
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(fdopen(memfd_create("batch", MFD_CLOEXEC), "w+"),
+                                                             std::fclose);
+  if (!file || std::fwrite(input.data(), 1, input.size(), file.get()) != input.size() || std::fflush(file.get()) != 0 ||
+      lseek(fileno(file.get()), 0, SEEK_SET) != 0)
+    return cannot_run(errno);
+
+  std::vector<char*> arguments;
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  posix_spawn_file_actions_t actions;
+  posix_spawn_file_actions_init(&actions);
+  posix_spawn_file_actions_adddup2(&actions, fileno(file.get()), STDIN_FILENO);
+  pid_t child = 0;
+  const int error = posix_spawnp(&child, arguments.front(), &actions, nullptr, arguments.data(), environ);
+  posix_spawn_file_actions_destroy(&actions);
+  if (error != 0) return cannot_run(error);
+
+  int status = 0;
+  while (waitpid(child, &status, 0) < 0)
+    if (errno != EINTR) return cannot_run(errno);
+  const int code = WIFEXITED(status) ? WEXITSTATUS(status) : status_of_signals + WTERMSIG(status);
+  if (code != 0)
+    say(fmt::format("kvcli: '{}' has failed with status {}, so the position stays before this batch", words.front(),
+                    code));
+  return static_cast<ExitCode>(code);
+}
+
+}  // namespace
+
+CLI::Option* Delivery::add_options(CLI::App& command) {
+  CLI::Option* file = command.add_option("--position-file", position_file,
+                                         "Save the position here, and resume from it, even with --from-now");
+  refuse_empty_value(file->type_name("FILE"));
+  command.add_flag("--positions", prints_positions, "Print the position after each batch, for --position");
+  command.add_option("program", program, "After '--': a program that handles each batch, and its arguments")
+      ->check([&command](const std::string&) {
+        return std::ranges::count(command.remaining(), "--") > 0 ? "" : "write '--' before a program that is to run";
+      });
+  return file;
+}
+
+api::Result<std::string> Delivery::begin(std::string text) const {
+  if (!position_file.empty()) {
+    std::ifstream file(position_file);
     std::string more;
     // Another kind of file must not pass for an empty one, and be overwritten.
     if (file ? file >> text >> more || file.bad() : errno != ENOENT)
-      return api::Error{api::ErrorCode::invalid, {}, path + " cannot be read as a position: name another file"};
+      return api::Error{
+          api::ErrorCode::invalid, {}, position_file + " cannot be read as a position: name another file"};
+    if (program.empty() && (type_of_output() == S_IFIFO || type_of_output() == S_IFSOCK))
+      say("kvcli: the position is saved before the reader of this pipe has handled the changes, so its crash loses "
+          "some. To be safe, write '-- PROGRAM' in place of '| PROGRAM'");
   }
   if (auto position = from_base64(text)) return *std::move(position);
   return api::Error{api::ErrorCode::invalid, {}, "the position is not base64: take it from an earlier run"};
 }
 
-ExitCode save_position(const std::string& path, std::string_view position) {
-  if (!flush_output()) return report({api::ErrorCode::invalid, {}, "standard output cannot be written"});
-  if (path.empty()) return ExitCode::ok;
-  const auto saved = backup::rewrite_file(path, to_base64(position) + '\n');
-  return saved ? ExitCode::ok : report({api::ErrorCode::invalid, {}, saved.error().error.message});
+ExitCode Delivery::deliver(const std::function<void()>& print, bool has_news, std::string_view position) const {
+  if (program.empty()) {
+    print();
+    // After a power cut, the position must not be ahead of a file with the output.
+    const bool must_sync = has_news && !position_file.empty() && type_of_output() == S_IFREG;
+    if (!flush_output() || (must_sync && fdatasync(STDOUT_FILENO) != 0 && errno != EINVAL))
+      return report_invalid("standard output cannot be written");
+  } else if (has_news) {
+    if (const ExitCode code = run_program(program, capture_output(print)); code != ExitCode::ok) return code;
+  }
+  if (position_file.empty()) return ExitCode::ok;
+  const auto saved = backup::rewrite_file(position_file, to_base64(position) + '\n');
+  return saved ? ExitCode::ok : report_invalid(saved.error().error.message);
 }
 
 }  // namespace starling::cli

@@ -2,22 +2,43 @@
 
 #include <fmt/format.h>
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "client/waiting.hpp"
 #include "kvcli/output/exit_code.hpp"
 #include "kvcli/output/output.hpp"
+#include "kvcli/parsing/grammar_builder.hpp"
 
 /// What `item watch` and `feed read` share.
 namespace starling::cli {
 
-/// Returns the position in the file, or without a path that in `text`. It is empty if there is none yet.
-api::Result<std::string> load_position(const std::string& path, std::string text = {});
-/// Flushes the output and then writes the file, if there is a path, so that an interrupted command misses nothing.
-ExitCode save_position(const std::string& path, std::string_view position);
+/// Where the batches go, and where their position is kept.
+struct Delivery {
+  /// Adds the flags, and returns that of the file.
+  CLI::Option* add_options(CLI::App& command);
+
+  /// Returns the position in the file, or without one that in `text`. It is empty if there is none yet. Warns if the
+  /// file will get ahead of a pipe.
+  api::Result<std::string> begin(std::string text) const;
+  /// Hands on the lines that `print` prints, and then saves their position. Runs no program unless `has_news`.
+  ExitCode deliver(const std::function<void()>& print, bool has_news, std::string_view position) const;
+
+  std::string position_file;
+  std::vector<std::string> program;  ///< gets each batch on standard input; empty: standard output gets them
+  bool prints_positions{};
+};
+
+/// Explains Delivery in the help.
+inline constexpr std::string_view delivery_help = R"(
+
+After '--', name a program to run for each batch. It gets the lines on standard input, and the position is saved only
+if it exits with 0. Otherwise kvcli exits with its status, and the next run repeats the batch. A pipe is not as safe,
+because kvcli cannot know what its reader has handled. Let that reader store the lines of --positions itself.)";
 
 /// Repeats `poll` through an outage, and reports the start and the end of that.
 auto poll_through_outage(std::string_view reader, std::string_view source, const auto& poll) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "base/base64.hpp"
 #include "client/item_poll.hpp"
 #include "kvcli/data/commands.hpp"
 #include "kvcli/data/following.hpp"
@@ -47,7 +48,7 @@ struct ItemListArguments : RangeArguments<api::QueryOptions> {
 using ItemCountArguments = RangeArguments<api::RangeOptions>;
 struct ItemClearArguments : ItemCountArguments, Confirmation {};
 struct ItemWatchArguments : RangeArguments<api::ItemWatchOptions> {
-  std::string position_file;
+  Delivery delivery;
   std::uint64_t count{UINT64_MAX};
 };
 
@@ -167,16 +168,16 @@ ExitCode clear_items(Session& session, api::Client& client, const ItemClearArgum
   return ExitCode::ok;
 }
 
-/// Prints a batch, and then saves its position, so that an interrupted watch misses nothing.
 ExitCode deliver_changes(Format format, const api::ItemChanges& changes, const ItemWatchArguments& arguments) {
-  Listing listing(format, true);
-  for (const api::ScanItem& item : changes.items) listing.print(item);
   const bool has_marker = arguments.options.markers && (changes.restart || changes.caught_up());
-  if (format == Format::json)
-    print_as<documents::WatchPosition>(changes, arguments.options.markers);
-  else if (has_marker)
-    print_line(changes.restart ? "\trestart" : "\tcaught up");
-  return save_position(arguments.position_file, changes.position);
+  const auto print = [&] {
+    Listing listing(format, true);
+    for (const api::ScanItem& item : changes.items) listing.print(item);
+    if (format == Format::json) return print_as<documents::WatchPosition>(changes, arguments.options.markers);
+    if (has_marker) print_line(changes.restart ? "\trestart" : "\tcaught up");
+    if (arguments.delivery.prints_positions) print_fields({"", "position", to_base64(changes.position)}, false);
+  };
+  return arguments.delivery.deliver(print, has_marker || !changes.items.empty(), changes.position);
 }
 
 /// Waits like ItemWatch::next(), but reports the start and the end of each outage.
@@ -191,7 +192,7 @@ api::Result<api::ItemChanges> next_changes(const api::Collection& collection, ap
 }
 
 ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArguments& arguments) {
-  const auto position = load_position(arguments.position_file, arguments.options.position);
+  const auto position = arguments.delivery.begin(arguments.options.position);
   if (!position) return report(position.error());
   api::ItemWatchOptions options = arguments.options_in(session);
   options.position = *position;
@@ -204,6 +205,8 @@ ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArgum
   bool caught_up = false;
   for (std::uint64_t printed = 0; printed < arguments.count || options.from_now;) {
     options.limit = std::max<std::uint64_t>(1, arguments.count - printed);
+    // A program may fail halfway through the first batch, and would never hear of the deletes of those items.
+    if (options.position.empty() && !arguments.delivery.program.empty()) options.limit = 1;
     const auto changes = next_changes(client.collection(arguments.collection), options, caught_up);
     if (!changes) return report(changes.error());
     const ExitCode code = deliver_changes(session.settings.format, *changes, arguments);
@@ -244,15 +247,13 @@ void add_item_commands(const Builder& build) {
   auto watched = std::make_shared<ItemWatchArguments>();
   CLI::App* watch = on_range("watch", "Print the items of a range, and then each change",
                              protocol::method("item.watch"), watched, watch_items);
-  CLI::Option* file = watch->add_option("--position-file", watched->position_file,
-                                        "Save the position here, and resume from it, even with --from-now");
-  refuse_empty_value(file->type_name("FILE")->excludes(flag_of(watch, protocol::position)));
+  watched->delivery.add_options(*watch)->excludes(flag_of(watch, protocol::position));
   watch->add_option("--count", watched->count, "Exit after this many items")
       ->check(tools::whole_number(0))
       ->type_name("N");
   watch->add_flag("--markers", watched->options.markers,
                   "Restart if the position has expired, and print 'restart' and 'caught up' lines");
-  watch->footer(item_watch_footer);
+  watch->footer(item_watch_footer + std::string(delivery_help));
 
   auto names_only = std::make_shared<bool>();
   build

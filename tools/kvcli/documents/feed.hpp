@@ -22,12 +22,21 @@ struct FeedLine : Document {
     JSON_FIELD("key", Bytes, always, change.key, "The key, or an item's sort key");
     JSON_FIELD("atomic", Flag, unless_empty, change.atomic, "It is an atomic key or item");
     JSON_FIELD("deleted", Flag, unless_empty, change.deleted, "It was deleted or has expired");
+    JSON_FIELD("expired", Flag, unless_empty, change.expired,
+               "With `deleted`: its time to live has ended. Absent where the cluster no longer knows that");
     JSON_FIELD("values", Array<ShownValue>, always, values,
                "One value, or siblings. Empty with `deleted`, `elements` or `--keys-only`");
     CollectionType::fields(visit, change.type);
     JSON_FIELD("elements", ShownContent, if_set, elements, "The elements of a Redis collection");
     JSON_FIELD("version", Number, unless_empty, change.version, "Of an atomic key or item that exists");
     JSON_FIELD("ttl_ms", Duration, unless_empty, change.ttl, "The time until the whole key is gone");
+  }
+};
+
+/// The line that follows each batch of `feed read --positions`.
+struct FeedPosition : Document {
+  static void fields(Fields& visit, std::string_view position) {
+    JSON_FIELD("position", Opaque, always, position, "For `--position`, once the lines before it are handled");
   }
 };
 

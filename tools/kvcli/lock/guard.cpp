@@ -17,6 +17,7 @@
 #include <optional>
 
 #include "kvcli/lock/descendants.hpp"
+#include "kvcli/output/exit_code.hpp"
 #include "kvcli/output/output.hpp"
 
 namespace starling::cli {

@@ -11,8 +11,6 @@
 namespace starling::cli {
 
 inline constexpr std::array forwarded_signals{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH};
-/// Shells report a death by a signal as this plus its number.
-inline constexpr int status_of_signals = 128;
 
 struct GuardedCommand {
   std::vector<std::string> words;

@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "kvcli/lock/descendants.hpp"
+#include "kvcli/output/exit_code.hpp"
 
 namespace starling::cli {
 namespace {

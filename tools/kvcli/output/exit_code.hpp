@@ -21,6 +21,9 @@ enum class ExitCode : int {
   lock_lost = 10,  ///< while the command ran
 };
 
+/// Shells report a death by a signal as this plus its number.
+inline constexpr int status_of_signals = 128;
+
 ExitCode exit_code_of(const api::Error& error);
 
 /// Says on stderr what went wrong and what to do about it.

@@ -16,10 +16,12 @@
 namespace starling::cli {
 namespace {
 
+std::string* captured = nullptr;
+
 bool writes_to_terminal(std::FILE* stream) {
   static const bool out = isatty(STDOUT_FILENO) == 1;
   static const bool err = isatty(STDERR_FILENO) == 1;
-  return stream == stdout ? out : err;
+  return stream == stdout ? out && captured == nullptr : err;
 }
 
 }  // namespace
@@ -33,7 +35,20 @@ Json json_bytes(std::string_view bytes) {
   return {{"base64", to_base64(bytes)}};
 }
 
-void print_bytes(std::string_view bytes) { std::fwrite(bytes.data(), 1, bytes.size(), stdout); }
+void print_bytes(std::string_view bytes) {
+  if (captured != nullptr)
+    captured->append(bytes);
+  else
+    std::fwrite(bytes.data(), 1, bytes.size(), stdout);
+}
+
+std::string capture_output(const std::function<void()>& print) {
+  std::string output;
+  captured = &output;
+  print();
+  captured = nullptr;
+  return output;
+}
 
 void print_line(std::string_view text) { print_fields({text}, false); }
 
@@ -43,7 +58,7 @@ void print_fields(std::initializer_list<std::string_view> fields, bool raw) {
     print_bytes(std::exchange(separator, "\t"));
     print_bytes(raw ? field : escape_for(stdout, field));
   }
-  std::fputc('\n', stdout);
+  print_bytes("\n");
 }
 
 void print_json(const Json& json) {

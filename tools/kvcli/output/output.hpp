@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdio>
+#include <functional>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -27,6 +28,8 @@ void print_fields(std::initializer_list<std::string_view> fields, bool raw);
 /// To standard output as they are.
 void print_bytes(std::string_view bytes);
 void print_json(const Json& json);
+/// Returns what `print` prints, as for a pipe, instead of sending it to standard output.
+std::string capture_output(const std::function<void()>& print);
 /// Prints to standard error, escaped on a terminal except for newlines.
 void say(std::string_view words);
 /// Prints to standard error as is. A message that cannot be written is dropped.

@@ -15,6 +15,23 @@
 namespace starling::cli {
 namespace {
 
+/// Names a removed user's consumers and links, which hold back tombstones.
+void name_what_it_leaves(const std::string& user, const std::vector<api::LinkStatus>& links) {
+  for (const api::LinkStatus& link : links) {
+    if (link.user != user) continue;
+    if (link.direction == "feed")
+      say(fmt::format(
+          "{0} owns the feed's consumer '{1}', for which deletes are still kept: run 'kvcli feed remove {1}', "
+          "or 'kvcli feed add {1} --user USER'.",
+          user, link.name));
+    else
+      say(
+          fmt::format("The site '{1}' pulls as {0}, and cannot any more: give it another login with 'kvcli link set' "
+                      "there, or run 'kvcli link remove {1} --direction to' here.",
+                      user, link.name));
+  }
+}
+
 bool has_valid_old_token(const api::User& user) {
   return !user.previous_token_hash.empty() && !has_passed(user.previous_expires_ms);
 }
@@ -131,12 +148,14 @@ ExitCode drop_old_token(Session& session, api::Client& client, const UserArgumen
 }
 
 ExitCode remove_user(Session& session, api::Client& client, const UserArguments& arguments) {
+  const auto status = client.status();  // an administrator who removes itself could not ask afterwards
   const auto removed = api::Users(client).remove(arguments.name);
   if (!removed) return report_policy_error(removed.error());
   print_policy_report(session, *removed,
                       removed->changed ? fmt::format("Removed user {}.", arguments.name)
                                        : fmt::format("There is no user {}. Nothing was changed.", arguments.name),
                       {.user = arguments.name});
+  if (status) name_what_it_leaves(arguments.name, status->links);
   if (!removed->unaware.empty())
     say("Until those members have the removal, start no other from a snapshot without --restored: the user could "
         "return.");

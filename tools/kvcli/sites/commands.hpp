@@ -18,6 +18,7 @@ struct LinkArguments {
   std::string home;
   std::string direction;
   std::string user;
+  std::vector<std::string> buckets;
   std::chrono::milliseconds wait_max = std::chrono::milliseconds::max();
   bool repair{};
   bool force{};

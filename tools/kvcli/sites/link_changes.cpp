@@ -140,8 +140,20 @@ ExitCode promote_site(Session& session, api::Client& client, const LinkArguments
 }
 
 ExitCode add_consumer(Session& session, api::Client& client, const LinkArguments& arguments) {
-  return print_link_change(session, api::Links(client).add_consumer(arguments.name, arguments.user),
-                           fmt::format("Deletes are kept until the consumer {} has read them.", arguments.name));
+  std::set<std::string> buckets(std::from_range, arguments.buckets);
+  if (session.settings.bucket_chosen) buckets.insert(session.settings.bucket);
+  auto done = api::Links(client).add_consumer(arguments.name, arguments.user, buckets);
+  // An older node knows no buckets of consumers. Scripts have always been allowed to pass --bucket.
+  if (!done && done.error().code == api::ErrorCode::unsupported && !buckets.empty())
+    done = api::Links(client).add_consumer(arguments.name, arguments.user);
+  const ExitCode code = print_link_change(
+      session, done, fmt::format("Deletes are kept until the consumer {} has read them.", arguments.name));
+  const auto status = done && !buckets.empty() ? client.status() : api::Status();
+  const auto has_all = [&](const api::LinkStatus& link) { return link.name == arguments.name && link.buckets.empty(); };
+  if (status && std::ranges::any_of(status->links, has_all))
+    say("It keeps those of all buckets, because it was added without any, or before 'kvcli cluster upgrade finish'. To "
+        "limit that, add another consumer after the upgrade, and let the readers use it with their positions.");
+  return code;
 }
 
 ExitCode remove_consumer(Session& session, api::Client& client, const LinkArguments& arguments) {

@@ -23,16 +23,39 @@ std::string link_lag_text(const api::LinkStatus& link) {
 /// A sink that does not hear from its source cannot tell that nothing waits, nor can a source without a confirmation.
 std::string link_backlog_text(const api::LinkStatus& link) {
   const bool is_informed = link.direction != "from" && link.partitions_behind + link.partitions_unreported == 0;
+  if (link.lag_bytes > 0 && !link.buckets.empty()) return "at most " + bytes_in_words(link.lag_bytes);
   return link.lag_bytes > 0 || link.state == "running" || is_informed ? bytes_in_words(link.lag_bytes) : "unknown";
 }
 
-ExitCode print_link_list(const Session& session, const api::Status& status, std::string_view if_none) {
+std::vector<std::string> link_cells(const api::LinkStatus& link) {
+  std::string state = link.state;
+  std::ranges::replace(state, '_', ' ');
+  return {link.name, link.direction, state, link_lag_text(link), link_backlog_text(link)};
+}
+
+void print_consumers(const std::vector<api::LinkStatus>& consumers) {
+  Table table({"NAME", "DIRECTION", "STATE", "LAG", "WAITING", "LAST READ", "OWNER", "BUCKETS"});
+  for (const api::LinkStatus& consumer : consumers) {
+    std::vector<std::string> cells = link_cells(consumer);
+    std::vector<std::string> buckets = consumer.buckets;
+    std::ranges::replace(buckets, "", "''");
+    cells.push_back(consumer.last_read ? in_words(std::chrono::ceil<std::chrono::seconds>(*consumer.last_read)) + " ago"
+                                       : "unknown");
+    cells.push_back(consumer.user.empty() ? "-" : consumer.user);
+    cells.push_back(buckets.empty() ? "(all)" : fmt::format("{}", fmt::join(buckets, ",")));
+    table.add(std::move(cells));
+  }
+  table.print();
+}
+
+ExitCode print_link_list(const Session& session, const api::Status& status, const auto& print_table,
+                         std::string_view if_none) {
   if (session.settings.format == Format::json) {
     print_as<documents::LinkList>(status);
   } else if (status.links.empty()) {
     say(if_none);
   } else {
-    print_links(status.links);
+    print_table(status.links);
     for (const api::LinkStatus& link : status.links)
       if (!link.problem.empty()) print_line(fmt::format("! {}: {}", link.name, link.problem));
     print_homes(status.homes);
@@ -45,10 +68,9 @@ ExitCode print_link_list(const Session& session, const api::Status& status, std:
 void print_links(const std::vector<api::LinkStatus>& links) {
   Table table({"NAME", "DIRECTION", "STATE", "LAG", "WAITING", links.front().addresses.empty() ? "" : "ADDRESSES"});
   for (const api::LinkStatus& link : links) {
-    std::string state = link.state;
-    std::ranges::replace(state, '_', ' ');
-    table.add({link.name, link.direction, state, link_lag_text(link), link_backlog_text(link),
-               fmt::format("{}", fmt::join(link.addresses, ","))});
+    std::vector<std::string> cells = link_cells(link);
+    cells.push_back(fmt::format("{}", fmt::join(link.addresses, ",")));
+    table.add(std::move(cells));
   }
   table.print();
 }
@@ -67,7 +89,7 @@ void print_homes(const std::vector<api::HomeStatus>& homes) {
 ExitCode list_links(Session& session, api::Client& client) {
   const auto status = status_with_usage(client);
   if (!status) return report(status.error());
-  return print_link_list(session, *status, "this cluster has no links; 'kvcli link add' makes one");
+  return print_link_list(session, *status, print_links, "this cluster has no links; 'kvcli link add' makes one");
 }
 
 ExitCode list_consumers(Session& session, api::Client& client) {
@@ -75,7 +97,7 @@ ExitCode list_consumers(Session& session, api::Client& client) {
   if (!status) return report(status.error());
   std::erase_if(status->links, [](const api::LinkStatus& link) { return link.direction != "feed"; });
   status->homes.clear();
-  return print_link_list(session, *status, "the feed has no consumers; 'kvcli feed add' makes one");
+  return print_link_list(session, *status, print_consumers, "the feed has no consumers; 'kvcli feed add' makes one");
 }
 
 }  // namespace starling::cli

@@ -70,6 +70,8 @@ void add_consumer_commands(const Builder& build, CLI::App& feed, const SharedLin
   CLI::App* remove = build.command(feed, "remove", "Remove a consumer", arguments, remove_consumer);
   for (CLI::App* command : {add, remove}) command->add_option("name", arguments->name, "The consumer")->required();
   refuse_empty_value(tools::add_flag(*add, protocol::consumer_user, arguments->user)->option_text("USER"));
+  add->add_option("bucket", arguments->buckets, "Keep only the deletes of these buckets, or of that of --bucket");
+  add->footer("An existing consumer keeps its buckets, and without --user also its owner.");
   build.command(feed, "list", "List the consumers with their lag", list_consumers);
 }
 
