@@ -11,7 +11,8 @@ namespace starling::atomic {
 
 bool Sweeper::can_sweep(PartitionId partition) const {
   const ring::Ring& ring = step_.view.ring;
-  const auto quorum = planted(Bug::batch_by_majority) ? Tally::Quorum::majority : Tally::Quorum::all;
+  const bool is_planted = planted(Bug::batch_by_majority) || planted(Bug::swept_by_majority);
+  const auto quorum = is_planted ? Tally::Quorum::majority : Tally::Quorum::all;
   Tally tally(ring, partition, step_.self, quorum);
   for (const NodeId node : tally.voters())
     if (!step_.reachable(node)) tally.vote(node, false);

@@ -14,8 +14,8 @@
 
 namespace starling::feed {
 
-/// A reader that has caught up lets writes gather for this long.
-inline constexpr Duration search_interval = 50ms;
+/// A reader that has caught up searches at most this often, because a batch costs about as much as a write.
+inline constexpr Duration search_interval = 125ms;
 
 /// A request that waits for changes.
 struct Poll {

@@ -338,12 +338,12 @@ TEST_CASE("feed: only a partition that has changed for the reader is searched") 
   FeedScene scene(64);
   scene.reader.request.bucket = "mine";
   scene.check_copy();
+  scene.reader.poll(0);
   scene.world.run_for(1s);
   SearchCount searches(scene.world);
   scene.fill(100, "v", "other");
   CHECK(scene.reader.poll(0));
-  scene.reader.poll(1);
-  CHECK(std::exchange(searches.count, 0) <= 3 * 64);  // only the second node had no reports yet
+  CHECK(searches.count == 0);
   scene.fill(1, "v", "mine");
   scene.world.run_for(10ms);
   CHECK(scene.reader.poll(0));

@@ -56,6 +56,12 @@ WallTime latest_shown(WallTime now, const Clocks& clocks) {
   return {now.unix_ms + error / 1ms};
 }
 
+bool has_consumer(World& world, const std::string& name) {
+  for (HostIndex host = 0; host < world.hosts(); ++host)
+    if (world.host(host).ready() && world.host(host).policy()->sites.find_consumer(name) != nullptr) return true;
+  return false;
+}
+
 }  // namespace
 
 void FeedReader::start(Instant until) {
@@ -166,7 +172,7 @@ void FeedReader::verify(Duration within, const Clocks& clocks) {
   const auto ring = ring_of(world_);
   if (!ring || !allows(world_, request.share.workers > 1 ? ring::Feature::feed_segments : ring::Feature::change_feed))
     return;
-  if (ring->policy().sites.find_consumer(request.consumer) == nullptr) request.consumer.clear();
+  if (!has_consumer(world_, request.consumer)) request.consumer.clear();
   request.limit = 0;
   std::string fault = "no member is ready";
   for (const Instant end = world_.now() + within + missing_replica_timeout; !fault.empty() && world_.now() < end;) {
@@ -215,10 +221,9 @@ void FeedReaders::verify(Duration within, const Clocks& clocks) {
   if (!std::exchange(consumer_, std::nullopt)) return;
   const ring::SitesChange removal{
       .kind = ring::SitesChange::Kind::remove, .name = "index", .scope = ring::SitesChange::Scope::reader};
-  for (const Instant end = world_.now() + within; world_.now() < end; world_.run_for(100ms)) {
-    const auto ring = ring_of(world_);
-    if (!ring || ring->policy().sites.find_consumer(removal.name) == nullptr) break;
+  for (const Instant end = world_.now() + within; world_.now() < end && has_consumer(world_, removal.name);) {
     world_.ask(random_.below(world_.hosts()), port::PolicyRequest{ring::policy_change(removal)});
+    world_.run_for(100ms);
   }
   for (FeedReader& reader : readers_) reader.request.consumer.clear();
 }

@@ -18,8 +18,7 @@ namespace starling::sim {
 ///
 /// - No batch exceeds its limit or has a key twice, and no position is refused as invalid.
 /// - In the healed cluster the reader catches up, and its copy then equals what scans of a majority find in its share.
-/// - A consumer's position does not expire for reaped tombstones, unless it was suspended or the cluster has lost
-/// state.
+/// - A consumer's position does not expire for reaped tombstones, unless it was suspended or state was lost.
 class FeedReader {
  public:
   FeedReader(World& world, std::uint64_t seed, Verdict& verdict)
