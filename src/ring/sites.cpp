@@ -116,7 +116,7 @@ Result<> add_consumer(Sites& sites, const SitesChange& change) {
   if (!consumer->buckets.empty() && !std::ranges::includes(consumer->buckets, change.buckets))
     return fail(ErrorCode::invalid,
                 fmt::format("the consumer {} exists with other buckets, and those cannot change: add a consumer with "
-                            "another name, and let the readers use it with their positions",
+                            "another name, which readers of one bucket can use with their positions",
                             name));
   if (consumer->is_site() || !change.user.empty()) consumer->user = change.user;
   return {};

@@ -120,6 +120,21 @@ TEST_CASE_FIXTURE(Switchover, "a move stops if the clocks here jump ahead before
   CHECK((!*moved && moved->error().message.contains("too early")));
 }
 
+TEST_CASE_FIXTURE(Switchover, "a promotion works while readers of the feed take all places of the old home") {
+  link_all();
+  port::FeedRequest idle{.bucket = "quiet", .from_now = true};
+  idle = {.position = succeeded(request<port::FeedReply>(0, idle)).position, .bucket = "quiet", .timeout = 60s};
+  std::size_t waiting = 0;
+  for (HostIndex host = 0; host < 3; ++host)
+    for (int reader = 0; reader < 300; ++reader, ++waiting) world(0).host(host).ask(idle, [&](auto) { --waiting; });
+  run_for(5s);
+  REQUIRE(waiting == 3 * 256);
+  succeeded(operate(0, key("k"), {.kind = Kind::put, .value = "v"}));
+  CHECK(succeeded(promote(1)).warnings.empty());
+  CHECK(read(1, key("k")).value == "v");
+  run_for(60s);
+}
+
 TEST_CASE_FIXTURE(Switchover, "a promotion tells that the new home's disks are full") {
   link_all();
   for (HostIndex host = 0; host < 3; ++host) world(1).host(host).disk().ail(Ailment::full);

@@ -3,6 +3,7 @@
 import asyncio
 import io
 import json
+import os
 import pathlib
 import re
 import shlex
@@ -110,6 +111,40 @@ class Open(secured.SecuredTest):
             self.assertIn("cannot be run", self.run_words(*words, "--", "no-such-program", code=1).stderr)
             done = self.run_words(*words, "--count", str(count - 1), "--", "sh", "-c", f"cat >> {name}.out")
             self.assertEqual((len(set((self.root / f"{name}.out").read_text().splitlines())), done.stderr), (count, ""))
+
+    def test_a_program_that_outlives_kvcli_keeps_out_the_next_run(self):
+        self.client.put("k", "v")
+        words = ["feed", "read", "--once", "--position-file", "p", "--"]
+        os.mkfifo(self.root / "go on")
+        self.run_words(*words, "sh", "-c", "exec > /dev/null 2>&1; kill -9 $PPID; cat 'go on'", code=-9)
+        self.assertIn("in use", self.run_words(*words, "cat", code=1).stderr)
+        (self.root / "go on").write_text("")
+        self.assertIn("k", self.wait_until(lambda: self.run_words(*words, "cat").stdout, tolerate=AssertionError))
+
+    def test_a_program_that_fails_at_once_does_not_move_now(self):
+        for words in ["feed", "read"], ["item", "watch", "c"]:
+            words += ["--from-now", "--markers", "--count", "1", "--position-file", words[0], "--"]
+            self.run_words(*words, "false", code=1)
+            self.client.collection("c").put("after " + words[0], "v")
+            self.assertIn("after " + words[0], self.run_words(*words, "cat").stdout)
+
+    def test_a_consumer_does_not_confirm_positions_that_are_only_printed(self):
+        self.run_words("feed", "add", "index")
+        words = ["feed", "read", "--consumer", "index", "--positions"]
+        self.assertIn("--once", self.run_words(*words, code=2).stderr)
+        position = self.run_words(*words, "--once").stdout.split()[-1]
+        self.client.put("k", "v")
+
+        def backlog():
+            return json.loads(self.run_words("-f", "json", "feed", "list").stdout)["links"][0]["lag_bytes"]
+
+        self.run_words(*words, "--once", "--position", position)
+        self.wait_until(lambda: backlog() > 0)
+        position = self.run_words(*words, "--once", "--position", position).stdout.split()[-1]
+        time.sleep(3)
+        self.assertGreater(backlog(), 0)
+        self.run_words(*words, "--once", "--position", position)
+        self.wait_until(lambda: backlog() == 0)
 
     def test_a_pipe_gets_a_warning_or_the_positions(self):
         self.client.collection("c").put("old", "v")

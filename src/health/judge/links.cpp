@@ -92,7 +92,8 @@ std::vector<port::LinkStatus> judge_links(const Roster& roster, Instant now) {
   }
   for (port::LinkStatus& link : links) {
     add_link_reports(roster, now, link);
-    if (link.partitions_unread > 0 && link.partitions_unread + link.partitions_unreported < ring.partitions())
+    if (ring.policy().allows(ring::Feature::feed_segments) && link.partitions_unread > 0 &&
+        link.partitions_unread + link.partitions_unreported < ring.partitions())
       link.problem = fmt::format("nobody reads {} of its {} partitions: start all of its workers",
                                  link.partitions_unread, ring.partitions());
   }

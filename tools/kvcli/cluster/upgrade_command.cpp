@@ -28,8 +28,8 @@ ExitCode finish_upgrade(Session& session, api::Client& client, bool yes) {
   if (status->upgrade_pending) {
     say(status->upgrade_finished
             ? "Finishing the upgrade enables the features that older releases cannot read: safe retries of racing\n"
-              "overwrites, and of atomic writes that change nothing. After 0.5.0 it also enables atomic items and "
-              "links,\n"
+              "overwrites, and of atomic writes that change nothing, erasure, and the buckets and workers of\n"
+              "consumers. After 0.5.0 it also enables atomic items and links,\n"
               "and after 0.4.0 watches, lock queues, Redis scripts and collections, compression, and safe voting."
             : "Finishing the upgrade enables the features that older releases cannot read: users, expiry, "
               "overwrite,\nbucket defaults and atomic keys.");

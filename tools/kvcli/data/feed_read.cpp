@@ -79,6 +79,9 @@ ExitCode follow_feed(const Settings& settings, api::Client& client, const FeedRe
       restarts = true;
       continue;
     }
+    // The next run must not begin from a later now, even if the program fails.
+    if (std::exchange(options.from_now, false) && options.position.empty())
+      if (const ExitCode code = delivery.save(batch->position); code != ExitCode::ok) return code;
     const bool was_idle = caught_up && !restarts && batch->changes.empty();
     caught_up = !batch->more;
     const bool marks_start = arguments.markers && restarts, marks_end = arguments.markers && caught_up && !was_idle;
@@ -91,6 +94,11 @@ ExitCode follow_feed(const Settings& settings, api::Client& client, const FeedRe
     const bool has_news = marks_start || marks_end || !batch->changes.empty();
     if (const ExitCode code = delivery.deliver(print, has_news, batch->position); code != ExitCode::ok) return code;
     restarts = false;
+    if (delivery.position_file.empty() && delivery.program.empty() && !std::exchange(options.consumer, {}).empty()) {
+      // Nobody knows whether the printed positions are stored, so only the first one is confirmed.
+      options.position = batch->position;
+      feed = api::Feed(client, options);
+    }
     left -= batch->changes.size();
   }
   if (!options.consumer.empty()) {  // only a further request confirms the last position
@@ -105,15 +113,16 @@ ExitCode read_feed(Session& session, api::Client& client, const FeedReadArgument
   if (settings.r.kind != api::Level::Kind::standard && settings.r.kind != api::Level::Kind::quorum)
     return report({api::ErrorCode::invalid, {}, "the feed always reads a majority: omit -r"});
   const Delivery& delivery = arguments.delivery;
-  if (!arguments.options.consumer.empty() && delivery.position_file.empty() && !delivery.prints_positions)
-    return report_usage("--consumer requires --position-file or --positions");
-  const auto position = delivery.begin(arguments.options.position);
-  if (!position) return report(position.error());
+  if (!arguments.options.consumer.empty() && delivery.position_file.empty() &&
+      !(delivery.prints_positions && (arguments.once || !delivery.program.empty())))
+    return report_usage("--consumer requires --position-file, or --positions with --once or a program");
+  const auto start = delivery.begin(arguments.options.position);
+  if (!start) return report(start.error());
   // The feed would take a wrong address for an outage, and wait forever.
   if (const auto probe = client.ring(); !probe && probe.error().code == api::ErrorCode::connection_lost)
     return report(probe.error());
   api::FeedOptions options = arguments.options;
-  options.position = *position;
+  options.position = start->position;
   if (settings.bucket_chosen) options.bucket = settings.bucket;
   return follow_feed(settings, client, arguments, std::move(options));
 }

@@ -1,6 +1,7 @@
 #include "kvcli/data/following.hpp"
 
 #include <spawn.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -8,10 +9,10 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <fstream>
-#include <memory>
 
 #include "backup/private_file.hpp"
 #include "base/base64.hpp"
@@ -31,8 +32,7 @@ ExitCode run_program(std::vector<std::string> words, std::string_view input) {
   const auto cannot_run = [&](int error) {
     return report_invalid(fmt::format("'{}' cannot be run: {}", words.front(), std::strerror(error)));
   };
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(fdopen(memfd_create("batch", MFD_CLOEXEC), "w+"),
-                                                             std::fclose);
+  const OpenFile file(fdopen(memfd_create("batch", MFD_CLOEXEC), "w+"), std::fclose);
   if (!file || std::fwrite(input.data(), 1, input.size(), file.get()) != input.size() || std::fflush(file.get()) != 0 ||
       lseek(fileno(file.get()), 0, SEEK_SET) != 0)
     return cannot_run(errno);
@@ -43,6 +43,7 @@ ExitCode run_program(std::vector<std::string> words, std::string_view input) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, fileno(file.get()), STDIN_FILENO);
+  std::signal(SIGCHLD, SIG_DFL);  // if the parent has ignored it, there would be no status to wait for
   pid_t child = 0;
   const int error = posix_spawnp(&child, arguments.front(), &actions, nullptr, arguments.data(), environ);
   posix_spawn_file_actions_destroy(&actions);
@@ -72,7 +73,18 @@ CLI::Option* Delivery::add_options(CLI::App& command) {
   return file;
 }
 
-api::Result<std::string> Delivery::begin(std::string text) const {
+api::Result<Delivery::Start> Delivery::begin(std::string text) const {
+  Start start;
+  if (!position_file.empty() && !program.empty()) {
+    const std::string path = backup::follow_links(position_file) + ".lock";
+    start.lock.reset(std::fopen(path.c_str(), "a"));
+    if (!start.lock || flock(fileno(start.lock.get()), LOCK_EX | LOCK_NB) != 0)
+      return api::Error{api::ErrorCode::invalid,
+                        {},
+                        errno == EWOULDBLOCK
+                            ? position_file + " is in use by another run, or by its program: let that end first"
+                            : fmt::format("{} cannot be locked: {}", path, std::strerror(errno))};
+  }
   if (!position_file.empty()) {
     std::ifstream file(position_file);
     std::string more;
@@ -82,10 +94,14 @@ api::Result<std::string> Delivery::begin(std::string text) const {
           api::ErrorCode::invalid, {}, position_file + " cannot be read as a position: name another file"};
     if (program.empty() && (type_of_output() == S_IFIFO || type_of_output() == S_IFSOCK))
       say("kvcli: the position is saved before the reader of this pipe has handled the changes, so its crash loses "
-          "some. To be safe, write '-- PROGRAM' in place of '| PROGRAM'");
+          "some. To be safe, write '-- PROGRAM' in place of '| PROGRAM', or \"-- bash -o pipefail -c 'A | B'\" for "
+          "several");
   }
-  if (auto position = from_base64(text)) return *std::move(position);
-  return api::Error{api::ErrorCode::invalid, {}, "the position is not base64: take it from an earlier run"};
+  auto position = from_base64(text);
+  if (!position)
+    return api::Error{api::ErrorCode::invalid, {}, "the position is not base64: take it from an earlier run"};
+  start.position = *std::move(position);
+  return start;
 }
 
 ExitCode Delivery::deliver(const std::function<void()>& print, bool has_news, std::string_view position) const {
@@ -98,6 +114,10 @@ ExitCode Delivery::deliver(const std::function<void()>& print, bool has_news, st
   } else if (has_news) {
     if (const ExitCode code = run_program(program, capture_output(print)); code != ExitCode::ok) return code;
   }
+  return save(position);
+}
+
+ExitCode Delivery::save(std::string_view position) const {
   if (position_file.empty()) return ExitCode::ok;
   const auto saved = backup::rewrite_file(position_file, to_base64(position) + '\n');
   return saved ? ExitCode::ok : report_invalid(saved.error().error.message);

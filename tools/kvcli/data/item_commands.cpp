@@ -192,11 +192,11 @@ api::Result<api::ItemChanges> next_changes(const api::Collection& collection, ap
 }
 
 ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArguments& arguments) {
-  const auto position = arguments.delivery.begin(arguments.options.position);
-  if (!position) return report(position.error());
+  const auto start = arguments.delivery.begin(arguments.options.position);
+  if (!start) return report(start.error());
   api::ItemWatchOptions options = arguments.options_in(session);
-  options.position = *position;
-  if (!position->empty()) options.from_now = false;  // it applies until the file has a position
+  options.position = start->position;
+  if (!options.position.empty()) options.from_now = false;  // it applies until the file has a position
   // An outage shows only when a request ends.
   options.timeout = std::min<std::chrono::milliseconds>(session.settings.timeout, std::chrono::seconds(30));
   // A watch would take a wrong address for an outage, and wait forever.
@@ -207,9 +207,12 @@ ExitCode watch_items(Session& session, api::Client& client, const ItemWatchArgum
     options.limit = std::max<std::uint64_t>(1, arguments.count - printed);
     // A program may fail halfway through the first batch, and would never hear of the deletes of those items.
     if (options.position.empty() && !arguments.delivery.program.empty()) options.limit = 1;
+    const bool skips = options.from_now;
     const auto changes = next_changes(client.collection(arguments.collection), options, caught_up);
     if (!changes) return report(changes.error());
-    const ExitCode code = deliver_changes(session.settings.format, *changes, arguments);
+    // The next run must not begin from a later now, even if the program fails.
+    ExitCode code = skips ? arguments.delivery.save(changes->position) : ExitCode::ok;
+    if (code == ExitCode::ok) code = deliver_changes(session.settings.format, *changes, arguments);
     if (code != ExitCode::ok) return code;
     printed += changes->items.size();
   }

@@ -144,7 +144,7 @@ ExitCode add_consumer(Session& session, api::Client& client, const LinkArguments
   if (session.settings.bucket_chosen) buckets.insert(session.settings.bucket);
   auto done = api::Links(client).add_consumer(arguments.name, arguments.user, buckets);
   // An older node knows no buckets of consumers. Scripts have always been allowed to pass --bucket.
-  if (!done && done.error().code == api::ErrorCode::unsupported && !buckets.empty())
+  if (!done && done.error().message.contains("no option 'buckets'"))
     done = api::Links(client).add_consumer(arguments.name, arguments.user);
   const ExitCode code = print_link_change(
       session, done, fmt::format("Deletes are kept until the consumer {} has read them.", arguments.name));
@@ -152,7 +152,7 @@ ExitCode add_consumer(Session& session, api::Client& client, const LinkArguments
   const auto has_all = [&](const api::LinkStatus& link) { return link.name == arguments.name && link.buckets.empty(); };
   if (status && std::ranges::any_of(status->links, has_all))
     say("It keeps those of all buckets, because it was added without any, or before 'kvcli cluster upgrade finish'. To "
-        "limit that, add another consumer after the upgrade, and let the readers use it with their positions.");
+        "limit that, add another consumer after the upgrade. Readers of one bucket can use it with their positions.");
   return code;
 }
 
