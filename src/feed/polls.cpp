@@ -20,6 +20,9 @@ constexpr Duration replica_wait = 30s;
 constexpr Duration abandoned_wait = 1s;
 constexpr Duration unused_watch_life = 1min;
 constexpr std::size_t unused_watches_max = 64;
+/// An account's further reads at the same time get small batches, which bounds the memory that it takes.
+constexpr std::size_t full_reads_max = 4;
+constexpr std::uint32_t small_batch_bytes = 64 * 1024;
 
 /// Returns whether a reply would tell the reader nothing that it waits for.
 bool is_idle(const PartitionPass& pass) {
@@ -139,8 +142,16 @@ void Polls::read(std::uint64_t number) {
   poll.watch->waiting.erase(number);
   poll.serial = poll.watch->reports->serial();
   poll.not_before = runner_.now() + search_interval;
-  read_changes(runner_, std::exchange(poll.partitions, {}), poll.options, poll.watch->reports,
-               [this, number](Batch batch) { on_batch(number, std::move(batch)); });
+  ReadOptions options = poll.options;
+  if (++reads_[poll.account] > full_reads_max && !poll.account.is_site) {
+    options.bytes_max = small_batch_bytes;
+    options.pages_at_once = 1;
+  }
+  read_changes(runner_, std::exchange(poll.partitions, {}), options, poll.watch->reports,
+               [this, number, account = poll.account](Batch batch) {
+                 if (--reads_.at(account) == 0) reads_.erase(account);
+                 on_batch(number, std::move(batch));
+               });
 }
 
 void Polls::on_batch(std::uint64_t number, Batch batch) {
@@ -163,12 +174,21 @@ void Polls::finish(std::uint64_t number, Result<Batch> result) {
   ended.mapped().reply(std::move(result));
 }
 
+void Polls::abandon(std::uint64_t number) {
+  Running& poll = polls_.at(number);
+  if (std::exchange(poll.is_abandoned, true)) return;
+  poll.deadline = std::min(poll.deadline, runner_.now() + abandoned_wait);
+  if (poll.watch->waiting.contains(number)) wake_after(poll.deadline - runner_.now(), number);
+}
+
 void Polls::on_client_gone(port::ClientToken client) {
-  for (auto& [number, poll] : polls_) {
-    if (poll.client != client || std::exchange(poll.is_abandoned, true)) continue;
-    poll.deadline = std::min(poll.deadline, runner_.now() + abandoned_wait);
-    if (poll.watch->waiting.contains(number)) wake_after(poll.deadline - runner_.now(), number);
-  }
+  for (const auto& [number, poll] : polls_)
+    if (poll.client == client) abandon(number);
+}
+
+void Polls::end_soon(const Poll::Account& account) {
+  for (const auto& [number, poll] : polls_)
+    if (poll.account == account) abandon(number);
 }
 
 void Polls::fail_all(const Error& error) {

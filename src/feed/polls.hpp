@@ -53,6 +53,8 @@ class Polls {
   void start(Poll poll, Instant not_before);
   /// Lets the client's poll end soon. It may only have closed its own direction, and so gets the usual answer.
   void on_client_gone(port::ClientToken client);
+  /// Does the same for all polls of the account.
+  void end_soon(const Poll::Account& account);
   void fail_all(const Error& error);
   /// Wakes the polls that are due, and forgets the scopes that nobody reads. Call it about once a second.
   void poll();
@@ -76,6 +78,7 @@ class Polls {
   };
 
   std::shared_ptr<Watch> watch_of(const wire::ChangeFilter& filter);
+  void abandon(std::uint64_t number);
   void wait(std::uint64_t number);
   void wake_after(Duration delay, std::uint64_t number);
   void ask_replicas(const std::shared_ptr<Watch>& watch);
@@ -87,6 +90,7 @@ class Polls {
   sites::Runner& runner_;
   std::map<std::uint64_t, Running> polls_;
   std::uint64_t last_poll_{};
+  std::map<Poll::Account, std::size_t> reads_;  ///< that are under way; none is 0
   std::map<WriteScope, std::shared_ptr<Watch>> watches_;
 };
 

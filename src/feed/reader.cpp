@@ -192,7 +192,7 @@ class BatchReader : public std::enable_shared_from_this<BatchReader> {
   std::size_t changes_left_ = options_.changes_max;
   std::size_t bytes_left_ = options_.bytes_max;
   std::deque<Unread> unread_;
-  std::size_t pages_at_once_ = 8;
+  std::size_t pages_at_once_ = options_.pages_at_once;
   std::size_t awaited_{};
 };
 

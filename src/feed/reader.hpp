@@ -26,6 +26,7 @@ struct ReadOptions {
   bool all_deletes{};  ///< a first pass names the deleted keys too
   std::uint32_t changes_max = 1000;
   std::uint32_t bytes_max = 4 * 1024 * 1024;  ///< the last partition that is read may exceed it
+  std::uint32_t pages_at_once = 8;  ///< until their values have proved small; the first of each page always fits
 };
 
 /// The result of one read of the feed.

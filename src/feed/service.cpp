@@ -242,6 +242,11 @@ wire::SiteChangesReply Service::reply_to_site(Batch batch, const wire::SiteChang
 }
 
 void Service::poll() {
+  // The gateway checks the permission again when a request ends.
+  if (const ring::Policy& policy = runner_.ring().policy(); users_ != policy.users)
+    for (const ring::User& user : std::exchange(users_, policy.users))
+      if (const ring::User* now = policy.find(user.name); now == nullptr || now->grants != user.grants)
+        polls_.end_soon({.name = user.name});
   names_.poll();
   polls_.poll();
   positions_.evict(runner_.now());

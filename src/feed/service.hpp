@@ -64,6 +64,7 @@ class Service {
   NameSource names_;
   Polls polls_{runner_};
   PositionCache positions_;
+  std::vector<ring::User> users_;  ///< at the last poll()
   /// For each reader that has confirmed within the last second: any newer confirmations.
   std::map<Confirmer, std::shared_ptr<const std::vector<wire::Confirmation>>> unsent_;
 };

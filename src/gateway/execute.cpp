@@ -196,6 +196,8 @@ void send_watch(Task& task, auto request) {
     const Budget& budget = task.gateway().budget;
     if (const std::size_t bytes = payload_of(reply); bytes > guaranteed_bytes && budget.used + bytes > budget.limit / 2)
       return task.fail({ErrorCode::overloaded, "this node is short of memory for the values of watches: watch again"});
+    if (std::holds_alternative<port::FeedReply>(reply))
+      if (auto admitted = task.guard().check_bytes(payload_of(reply)); !admitted) return task.fail(admitted.error());
     task.finish_with(std::move(reply));
   };
   request.timeout = request.timeout.value_or(timeout_default);

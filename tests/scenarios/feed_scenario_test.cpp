@@ -351,6 +351,21 @@ TEST_CASE("feed: only a partition that has changed for the reader is searched") 
   CHECK(searches.count == 3);
 }
 
+TEST_CASE("feed: a user's many readers get small batches") {
+  FeedScene scene(16);
+  scene.fill(40, Bytes(100'000, 'v'));
+  std::size_t changes = 0, answers = 0;
+  for (int reader = 0; reader < 100; ++reader)
+    scene.world.host(0).ask(port::FeedRequest{}, [&](const auto& reply) {
+      changes += std::get<port::FeedReply>(reply.value()).changes.size();
+      ++answers;
+    });
+  scene.world.run_for(10s);
+  CHECK(answers == 100);
+  CHECK(changes >= 100);
+  CHECK(changes <= 4 * 40 + 96);
+}
+
 TEST_CASE("feed: a user's readers leave places to other users") {
   FeedScene scene;
   scene.check_copy();

@@ -141,7 +141,7 @@ class Open(secured.SecuredTest):
         self.run_words(*words, "--once", "--position", position)
         self.wait_until(lambda: backlog() > 0)
         position = self.run_words(*words, "--once", "--position", position).stdout.split()[-1]
-        time.sleep(3)
+        harness.elapse(3)
         self.assertGreater(backlog(), 0)
         self.run_words(*words, "--once", "--position", position)
         self.wait_until(lambda: backlog() == 0)
@@ -206,6 +206,8 @@ class Open(secured.SecuredTest):
         connections = [connect(self.server) for _ in range(5)]
         for connection in connections:
             connection.request("POST", "/v2/feed?timeout=60s", body)
+        head = f"POST /v2/feed?timeout=60s HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n"
+        connections[0].sock.sendall((head + body).encode())
         reader = subprocess.Popen([secured.KVCLI, "-n", self.server.address, "-t", "30s", "feed", "read"])
         self.wait_until(lambda: waiting() == 6)
         reader.kill()
@@ -213,7 +215,7 @@ class Open(secured.SecuredTest):
         for connection in connections:
             connection.close()
         began = time.monotonic()
-        self.wait_until(lambda: waiting() == 0)
+        self.wait_until(lambda: waiting() == 0 and (harness.elapse(1.5) or waiting() == 0))
         self.assertLess(time.monotonic() - began, 20)
 
     def test_the_guide(self):
@@ -247,6 +249,12 @@ class Secured(secured.SecuredTest):
             with self.assertRaisesRegex(starling.Refused, "DENIED"):
                 next(client.feed(**options))
         self.assertIn("bob owns the feed's consumer 'bob'", self.kvcli(node, "user", "remove", "bob").stderr)
+
+        began = time.monotonic()
+        threading.Timer(1, self.kvcli, (node, "user", "revoke", "ann", "--write", "shop")).start()
+        with self.assertRaisesRegex(starling.Refused, "DENIED"):
+            changes_of(client.feed(bucket="shop", from_now=True, wait=25))
+        self.assertLess(time.monotonic() - began, 15)
 
 
 if __name__ == "__main__":

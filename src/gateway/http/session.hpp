@@ -43,7 +43,8 @@ class Session final : public Conversation {
   void expel(const Error& error) override;
   /// While a request waits for a change, the connection is read in order to notice its end.
   bool can_advance() const override {
-    return may_parse() || may_send() || (channel_.waiting() > 0 && input_.empty() && !ended_);
+    return may_parse() || may_send() ||
+           (channel_.waiting() > 0 && input_.size() < UserShare::guaranteed_bytes && !ended_);
   }
   bool has_backlog() const override { return !input_.empty() || now_.responding || parser_.mid_message(); }
   void on_result(const Call& call, Outcome&& outcome) override;

@@ -159,15 +159,15 @@ void ClientConnection::on_bytes(BytesView bytes) {
 void ClientConnection::ask(std::vector<gateway::Conversation::Asked>& asked) {
   for (gateway::Conversation::Asked& one : asked) owner_.on_asked(*this, std::move(one));
   asked.clear();
+  if (has_ended_) owner_.on_leaving(*this);
 }
 
 bool ClientConnection::on_end() {
-  feeding_ = true;
+  feeding_ = has_ended_ = true;
   std::vector<gateway::Conversation::Asked> asked;
   const bool owes = conversation_->end(asked);
   ask(asked);
   feeding_ = false;
-  owner_.on_leaving(*this);
   if (owes) go_on();
   return owes;
 }

@@ -93,6 +93,7 @@ class ClientConnection final : private StreamOwner {
   bool heard_ = false;     ///< a byte has arrived, or the TLS handshake is complete
   bool draining_ = false;  ///< nothing is read until the recheck
   bool feeding_ = false;
+  bool has_ended_ = false;  ///< the client has closed its direction
   bool certified_ = false;  ///< the conversation has a certificate's user
   bool limited_ = false;    ///< paused by its user's limits until the next tick
   const Instant accepted_;

@@ -109,8 +109,8 @@ class Clients final : public ClientConnectionOwner {
   std::map<Address, std::unique_ptr<Listener>> listeners_;
   SlotTable<std::unique_ptr<ClientConnection>> connections_;
   SlotTable<Asked> asked_;
-  std::set<std::pair<std::uint64_t, std::uint64_t>>
-      feed_reads_;                       ///< the connections and tokens of those among `asked_`
+  /// The connections and tokens of the feed's requests among `asked_`.
+  std::set<std::pair<std::uint64_t, std::uint64_t>> feed_reads_;
   std::vector<std::uint64_t> gone_;      ///< to be destroyed when none of their calls is under way
   std::deque<std::uint64_t> anonymous_;  ///< oldest first; some may be gone or have logged in since the last tick
   RequestMetrics requests_;
