@@ -141,7 +141,7 @@ class Open(secured.SecuredTest):
         self.run_words(*words, "--once", "--position", position)
         self.wait_until(lambda: backlog() > 0)
         position = self.run_words(*words, "--once", "--position", position).stdout.split()[-1]
-        harness.elapse(3)
+        harness.elapse(3, "a confirmation would have been sent by now")
         self.assertGreater(backlog(), 0)
         self.run_words(*words, "--once", "--position", position)
         self.wait_until(lambda: backlog() == 0)
@@ -215,7 +215,8 @@ class Open(secured.SecuredTest):
         for connection in connections:
             connection.close()
         began = time.monotonic()
-        self.wait_until(lambda: waiting() == 0 and (harness.elapse(1.5) or waiting() == 0))
+        harness.elapse(1.5, "the pipelined request begins when the first has ended")
+        self.wait_until(lambda: waiting() == 0)
         self.assertLess(time.monotonic() - began, 20)
 
     def test_the_guide(self):

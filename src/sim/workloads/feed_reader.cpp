@@ -62,6 +62,16 @@ bool has_consumer(World& world, const std::string& name) {
   return false;
 }
 
+/// The notice of a suspension follows its ring by up to a second.
+bool has_suspended(World& world) {
+  for (HostIndex index = 0; index < world.hosts(); ++index) {
+    const Host& host = world.host(index);
+    if (host.noticed(port::NoticeKind::link_suspended) > 0) return true;
+    if (host.ready() && std::ranges::any_of(host.policy()->sites.consumers, &ring::Consumer::suspended)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void FeedReader::start(Instant until) {
@@ -102,10 +112,8 @@ void FeedReader::on_failure(const Error& error) {
   if (error.code != ErrorCode::position_expired) return;
   restarts += error.message;
   request.position.clear();
-  std::uint64_t suspensions = 0;
-  for (HostIndex host = 0; host < world_.hosts(); ++host)
-    suspensions += world_.host(host).noticed(port::NoticeKind::link_suspended);
-  if (!request.consumer.empty() && error.message.contains("reaped") && suspensions == 0 && world_.losses().empty())
+  if (!request.consumer.empty() && error.message.contains("reaped") && !has_suspended(world_) &&
+      world_.losses().empty())
     report("the position of a consumer has expired: " + error.message);
 }
 
