@@ -44,6 +44,9 @@ def make_tree(tree: Path) -> None:
     archive = subprocess.run(["git", "-C", ROOT, "archive", RELEASE, *FROM_RELEASE], capture_output=True, check=True)
     subprocess.run(["tar", "-x", "-C", tree], input=archive.stdout, check=True)
     (tree / "build").symlink_to(BUILD)
+    # The release's description tells clients to skip unknown members. Only today's must name them all.
+    checker = tree / "tests/system/openapi_checker.py"
+    checker.write_text(checker.read_text().replace(", object_hook=closed", ""))
     # Node.js finds the package by the nearest package.json, and follows links before it looks.
     (tree / "package.json").write_bytes((ROOT / "package.json").read_bytes())
     for path in [*ROOT.iterdir(), *(ROOT / "tools").iterdir()]:
