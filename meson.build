@@ -34,6 +34,8 @@ endif
 if programs
   add_project_arguments('-g1', '-fPIC', '-fno-semantic-interposition',
     cpp.get_supported_arguments('-fpch-preprocess'), language: 'cpp')
+  # Objects do not contain the checkout's path, so that ccache can share them between checkouts (tools/compile).
+  add_project_arguments('-ffile-prefix-map=@0@=.'.format(meson.project_build_root()), language: 'cpp')
 endif
 # GCC collects its garbage only above 1 GiB, which saves a tenth of its time.
 if programs and cpp.get_id() == 'gcc'

@@ -16,12 +16,8 @@ POLL_SECONDS = 0.2
 # built first, and their tests run meanwhile.
 EARLY_SHARE = 0.2
 STEP = "step: "  # Ninja prints this before the description of each step
-ENVIRONMENT = {
-    "CCACHE_SLOPPINESS": "pch_defines,time_macros",  # or ccache ignores what uses the precompiled header
-    **os.environ,
-    **HUGE_PAGES,
-    "NINJA_STATUS": STEP,
-}
+ENVIRONMENT = {**os.environ, **HUGE_PAGES, "NINJA_STATUS": STEP}
+COMPILE = Path(__file__).resolve().parents[2] / "tools/compile"
 
 
 class Builder:
@@ -31,7 +27,7 @@ class Builder:
                  on_progress: Callable[[], None]) -> None:
         """Only the tests in `prepared` wait for their preparations. Others run them themselves, if they start."""
         self.build, self.console, self.on_progress = build, console, on_progress
-        self.ninja = ["ninja", "-C", str(build), "-j", str(len(os.sched_getaffinity(0)))]
+        self.ninja = [str(COMPILE), str(build)]
         steps = {target: self.steps_for(target) for target in {target for test in tests for target in test.targets}}
         self.stale_targets = {target for target in steps if steps[target]}
         self.steps = len(set().union(*steps.values()))
