@@ -16,7 +16,7 @@ foreach linter : ['clang-format', 'flake8', 'mypy', 'biome', 'tsc']
 endforeach
 # What has passed once is not read again.
 test('clang-tidy', newer, args: [meson.project_source_root(), 'clang-tidy', meson.project_build_root()],
-  suite: ['tidy', 'deep'], priority: 1, timeout: 1800)
+  suite: ['tidy', 'deep', 'required'], priority: 1, timeout: 1800)
 
 # These examine the built programs, which the suite `lint` does not wait for.
 test('nobody but the simulator has planted bugs', find_program('planted.py'),

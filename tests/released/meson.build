@@ -37,7 +37,7 @@ endforeach
 
 own_test = deep_system_test + {'env': system_env + {'RELEASE': latest}, 'timeout': 2 * patience}
 test('released @0@ own tests that have changed'.format(latest), python, args: [files('own_tests.py'), '--changed'],
-  kwargs: own_test + {'suite': ['released', 'deep', 'required']})
+  priority: 3, kwargs: own_test + {'suite': ['released', 'deep', 'required']})
 foreach part : range(1, 11)
   test('released @0@ own tests @1@'.format(latest, part), python, args: [files('own_tests.py'), '--part', '@0@/10'.format(part)],
     priority: 2, kwargs: own_test + {'suite': ['released', 'deep', 'long']})

@@ -24,8 +24,12 @@ class Test:
 
     @property
     def is_long(self) -> bool:
-        """Returns whether a run with a time limit may skip the test."""
         return "long" in self.suites
+
+    @property
+    def is_optional(self) -> bool:
+        """Returns whether a run with a time limit may skip the test. Exclusive ones go last, and so always would be."""
+        return self.is_long or ("deep" in self.suites and not self.is_required and not self.exclusive)
 
     @property
     def is_required(self) -> bool:

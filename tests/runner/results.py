@@ -12,7 +12,7 @@ from plan import Test
 from processes import HUGE_PAGES, session
 
 SKIP_CODE = 77
-# The reasons for which a long test is skipped.
+# The reasons for which the time limit skips a test.
 NOT_STARTED, STOPPED = "the time limit has passed", "the time limit has stopped it"
 # As unittest, doctest and the crossings print it.
 FAILED_CASE = re.compile(r"(?m)(?:^|\.\.\. )(?:FAIL|FAILED|ERROR)$|^(?:FAIL|ERROR): |:\d+: (?:FATAL )?ERROR: ")

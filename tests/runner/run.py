@@ -4,8 +4,8 @@
     run.py BUILD SUITE...
 
 `meson test` would build everything first. tools/test installs, configures, and then calls this.
-If $TIME_LIMIT is set, the tests of the suite `long` go last and take turns, and none of them runs after so many
-seconds. All other tests run whatever the limit is.
+If $TIME_LIMIT is set, the deep tests that are not required wait for all others, and none of them runs after so many
+seconds. Among them, those of the suite `long` go last and take turns.
 """
 
 import asyncio
@@ -36,15 +36,15 @@ class Scheduler:
         tests = tests if deadline == math.inf else in_turns(tests, build)
         self.console = Console()
         self.changed = asyncio.Event()
-        self.builder = Builder(build, tests, [test for test in tests if not self.takes_turns(test)], self.console,
+        self.builder = Builder(build, tests, [test for test in tests if not self.is_limited(test)], self.console,
                                self.changed.set)
         self.waiting = list(tests)
         self.running: list[Test] = []
         self.results: list[Result] = []
         self.total = len(tests)
 
-    def takes_turns(self, test: Test) -> bool:
-        return test.is_long and self.deadline != math.inf
+    def is_limited(self, test: Test) -> bool:
+        return test.is_optional and self.deadline != math.inf
 
     def can_start(self, test: Test) -> bool:
         if self.builder.failed or not self.builder.has_built(test):
@@ -52,7 +52,7 @@ class Scheduler:
         if test.exclusive:
             return self.builder.finished and not self.running and all(other.exclusive for other in self.waiting)
         # It must not take the processors from a build that the other tests are waiting for.
-        if self.takes_turns(test) and not all(other.is_long or other.exclusive for other in self.waiting):
+        if self.is_limited(test) and not all(other.is_optional or other.exclusive for other in self.waiting):
             return False
         return len(self.running) < TESTS_AT_ONCE
 
@@ -85,7 +85,7 @@ class Scheduler:
             return judge_stopped(test, log_of(self.build, test).read_text(errors="replace"), seconds_left)
 
     async def run_and_report(self, test: Test) -> None:
-        result = await (self.run_until_deadline(test) if test.is_long else run_test(self.build, test))
+        result = await (self.run_until_deadline(test) if test.is_optional else run_test(self.build, test))
         self.results.append(result)
         self.running.remove(test)
         self.console.show_running([test.name for test in self.running])

@@ -130,6 +130,13 @@ class Runner(unittest.TestCase):
         with unittest.mock.patch.dict("os.environ", TIME_LIMIT="600"):
             self.assertIn("3 passed, 0 failed, 0 skipped", self.run_suites("quick"))
 
+    def test_a_time_limit_leaves_only_the_required_and_exclusive_tests_of_the_deep_tier(self):
+        self.configure(test("ordinary", "false", suite="'deep'"),
+                       test("required", "true", suite="['deep', 'required']"),
+                       test("alone", "true", suite="'deep'", is_parallel="false"))
+        with unittest.mock.patch.dict("os.environ", TIME_LIMIT="0"):
+            self.assertRegex(self.run_suites("deep"), r"skipped: ordinary: .*\n.*\n2 passed, 0 failed, 1 skipped")
+
     def test_long_tests_take_turns_by_the_commit(self):
         self.configure(test("short", "true"), *(test(name, "true", suite="'long'") for name in "abc"))
 
