@@ -156,8 +156,9 @@ struct Feature {
   static constexpr ClusterFeature idempotency_periods{since("0.7.0")};
   /// See Member::is_awaited.
   static constexpr ClusterFeature awaited_leavers{since("0.7.0")};
-  /// The policy has Consumer::closed, Consumer::buckets, Sites::failovers and deferred resumes.
+  /// The policy has Consumer::closed, Sites::failovers and deferred resumes.
   static constexpr ClusterFeature site_records{since("0.7.0")};
+  static constexpr ClusterFeature consumer_buckets{since("0.7.0"), {.subject = "consumers with buckets"}};
   /// Contexts, rows and messages may name a baseline (causal/baseline.hpp).
   static constexpr ClusterFeature baselines{since("0.7.0")};
   /// Every member searches its rows for deleted data, and reports how far it has erased.

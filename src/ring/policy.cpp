@@ -134,12 +134,11 @@ Result<> change_users(std::vector<User>& users, const PolicyChange& change) {
 Result<> change_sites(Policy& policy, const SitesChange& change, ClusterId self) {
   if (!change.user.empty() && policy.find(change.user) == nullptr)
     return fail(ErrorCode::not_found, "the consumer's user does not exist; 'kvcli user list' shows the users");
+  if (!change.buckets.empty() && !policy.allows(Feature::consumer_buckets))
+    return std::unexpected(refusal_of(Feature::consumer_buckets));
   auto sites = ring::apply(policy.sites, change, self);
   if (!sites) return std::unexpected(std::move(sites.error()));
-  if (!policy.allows(Feature::site_records)) {
-    sites->failovers = {};
-    for (Consumer& consumer : sites->consumers) consumer.buckets.clear();  // so it keeps the deletes of all
-  }
+  if (!policy.allows(Feature::site_records)) sites->failovers = {};
   policy.sites = *std::move(sites);
   return {};
 }

@@ -112,12 +112,12 @@ Result<> add_consumer(Sites& sites, const SitesChange& change) {
     consumer =
         &sites.consumers.emplace_back(Consumer{.name = name, .cluster = change.cluster, .buckets = change.buckets});
   if (consumer->cluster != change.cluster) return name_in_use(name);
-  // Its readers rely on the buckets that it has. One that keeps all deletes also keeps those that are asked for.
-  if (!consumer->buckets.empty() && !std::ranges::includes(consumer->buckets, change.buckets))
+  // Its readers rely on the buckets that it has.
+  if (!std::ranges::includes(consumer->buckets, change.buckets))
     return fail(ErrorCode::invalid,
-                fmt::format("the consumer {} exists with other buckets, and those cannot change: add a consumer with "
+                fmt::format("the consumer {} exists with {} buckets, and those cannot change: add a consumer with "
                             "another name, which readers of one bucket can use with their positions",
-                            name));
+                            name, consumer->buckets.empty() ? "all" : "other"));
   if (consumer->is_site() || !change.user.empty()) consumer->user = change.user;
   return {};
 }

@@ -64,7 +64,7 @@ class Links(sites_harness.SitesTest):
             self.assertEqual((site.values("replaced"), site.kvcli("atomic", "get", "replaced").stdout),
                              (["new"], "new\n"))
         self.wait_until(lambda: site.kvcli("cluster", "upgrade", "finish", "--yes"), tolerate=AssertionError)
-        site.kvcli("-b", "ignored", "feed", "add", "search")
+        self.assertIn("no effect", site.kvcli("-b", "ignored", "feed", "add", "search").stderr)
         keys, position = [f"new {number}" for number in range(20)], (self.root / "position").read_text().strip()
         for key in keys:
             site.put(key, "v")

@@ -248,7 +248,7 @@ TEST_CASE("feed: adding a consumer again changes neither its owner nor its bucke
   CHECK(add(limited, "", {}) == limited);
   CHECK(add(limited, "", {"a"}) == limited);
   CHECK(add(limited, "bob", {"c"}).error().message.contains("other buckets"));
-  CHECK(add(unlimited, "", {"a"}) == unlimited);
+  CHECK(add(unlimited, "", {"a"}).error().message.contains("all buckets"));
   CHECK(add(limited, "bob", {}).value().consumers.at(0).user == "bob");
 }
 

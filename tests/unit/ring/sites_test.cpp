@@ -64,6 +64,11 @@ TEST_CASE_FIXTURE(LinkedPolicy, "a link that could not work is refused") {
   CHECK(link("west", west).contains("at most 16"));
 }
 
+TEST_CASE_FIXTURE(LinkedPolicy, "the buckets of a consumer wait for the upgrade") {
+  CHECK(edit({.kind = Edit::add_consumer, .name = "search", .buckets = {"shop"}}).contains("upgrade finish"));
+  CHECK(sites.consumers.empty());
+}
+
 TEST_CASE_FIXTURE(LinkedPolicy, "links and their role wait for the upgrade") {
   const PolicyChange add{.kind = PolicyChange::Kind::add, .user = {.name = "east", .grants = {.link = true}}};
   CHECK(decode_policy(encode(ring::apply(policy, add).value())).value().users.at(0).grants.link);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -27,14 +28,31 @@ mode_t type_of_output() {
   return fstat(STDOUT_FILENO, &status) == 0 ? status.st_mode & S_IFMT : 0;
 }
 
-/// Runs the program with `input` on its standard input. A file in memory spares both sides the care that a pipe needs.
+/// A file in memory spares both sides the care that a pipe needs.
+OpenFile file_in_memory() { return {fdopen(memfd_create("batch", MFD_CLOEXEC), "w+"), std::fclose}; }
+
+/// Copies a program's output into the pipe on standard output. In `-- filter | indexer`, the changes are in there.
+bool forward_to_pipe(std::FILE* output) {
+  static bool has_warned = false;
+  std::rewind(output);
+  std::array<char, 16 * 1024> buffer{};
+  while (const std::size_t size = std::fread(buffer.data(), 1, buffer.size(), output)) {
+    if (!std::exchange(has_warned, true))
+      say("kvcli: the position does not wait for the reader of this pipe. If that reader handles the changes, its "
+          "crash loses some: write \"-- bash -o pipefail -c 'A | B'\" in place of '-- A | B'");
+    if (std::fwrite(buffer.data(), 1, size, stdout) != size) return false;
+  }
+  return std::ferror(output) == 0 && flush_output();
+}
+
+/// Runs the program with `input` on its standard input.
 ExitCode run_program(std::vector<std::string> words, std::string_view input) {
   const auto cannot_run = [&](int error) {
     return report_invalid(fmt::format("'{}' cannot be run: {}", words.front(), std::strerror(error)));
   };
-  const OpenFile file(fdopen(memfd_create("batch", MFD_CLOEXEC), "w+"), std::fclose);
-  if (!file || std::fwrite(input.data(), 1, input.size(), file.get()) != input.size() || std::fflush(file.get()) != 0 ||
-      lseek(fileno(file.get()), 0, SEEK_SET) != 0)
+  const OpenFile file = file_in_memory(), output = file_in_memory();
+  if (!file || !output || std::fwrite(input.data(), 1, input.size(), file.get()) != input.size() ||
+      std::fflush(file.get()) != 0 || lseek(fileno(file.get()), 0, SEEK_SET) != 0)
     return cannot_run(errno);
 
   std::vector<char*> arguments;
@@ -43,6 +61,7 @@ ExitCode run_program(std::vector<std::string> words, std::string_view input) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, fileno(file.get()), STDIN_FILENO);
+  if (type_of_output() == S_IFIFO) posix_spawn_file_actions_adddup2(&actions, fileno(output.get()), STDOUT_FILENO);
   std::signal(SIGCHLD, SIG_DFL);  // if the parent has ignored it, there would be no status to wait for
   pid_t child = 0;
   const int error = posix_spawnp(&child, arguments.front(), &actions, nullptr, arguments.data(), environ);
@@ -52,6 +71,7 @@ ExitCode run_program(std::vector<std::string> words, std::string_view input) {
   int status = 0;
   while (waitpid(child, &status, 0) < 0)
     if (errno != EINTR) return cannot_run(errno);
+  if (!forward_to_pipe(output.get())) return report_invalid("standard output cannot be written");
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : status_of_signals + WTERMSIG(status);
   if (code != 0)
     say(fmt::format("kvcli: '{}' has failed with status {}, so the position stays before this batch", words.front(),

@@ -143,17 +143,14 @@ ExitCode add_consumer(Session& session, api::Client& client, const LinkArguments
   std::set<std::string> buckets(std::from_range, arguments.buckets);
   if (session.settings.bucket_chosen) buckets.insert(session.settings.bucket);
   auto done = api::Links(client).add_consumer(arguments.name, arguments.user, buckets);
-  // An older node knows no buckets of consumers. Scripts have always been allowed to pass --bucket.
-  if (!done && done.error().message.contains("no option 'buckets'"))
+  // Scripts have always been allowed to pass --bucket, also where it cannot limit the consumer.
+  if (!done && done.error().code == api::ErrorCode::invalid && arguments.buckets.empty() && !buckets.empty()) {
+    const api::Error refusal = done.error();
     done = api::Links(client).add_consumer(arguments.name, arguments.user);
-  const ExitCode code = print_link_change(
-      session, done, fmt::format("Deletes are kept until the consumer {} has read them.", arguments.name));
-  const auto status = done && !buckets.empty() ? client.status() : api::Status();
-  const auto has_all = [&](const api::LinkStatus& link) { return link.name == arguments.name && link.buckets.empty(); };
-  if (status && std::ranges::any_of(status->links, has_all))
-    say("It keeps those of all buckets, because it was added without any, or before 'kvcli cluster upgrade finish'. To "
-        "limit that, add another consumer after the upgrade. Readers of one bucket can use it with their positions.");
-  return code;
+    if (done) say(fmt::format("kvcli: --bucket has no effect here ({})", refusal.message));
+  }
+  return print_link_change(session, done,
+                           fmt::format("Deletes are kept until the consumer {} has read them.", arguments.name));
 }
 
 ExitCode remove_consumer(Session& session, api::Client& client, const LinkArguments& arguments) {
