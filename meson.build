@@ -45,6 +45,17 @@ endif
 shadow = get_option('unity') == 'on' ? '-Wshadow=local' : '-Wshadow'
 add_project_arguments(cpp.get_supported_arguments(shadow, '-Wnon-virtual-dtor', '-Wno-missing-field-initializers'),
   language: 'cpp')
+# Debian's hardening flags. The sanitizers check more, and FORTIFY would hide calls from them.
+sanitized = get_option('fuzzers') or get_option('b_sanitize') != 'none'
+if not sanitized
+  add_project_arguments(cpp.get_supported_arguments('-fstack-protector-strong', '-fstack-clash-protection', '-fcf-protection'),
+    '-Wformat', '-Werror=format-security', language: 'cpp')
+  add_project_link_arguments(cpp.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now'), language: 'cpp')
+  # It needs the optimiser, and the compiler or a packager may have chosen a level already.
+  if get_option('optimization') != '0' and cpp.get_define('_FORTIFY_SOURCE', args: '-O2') == ''
+    add_project_arguments('-D_FORTIFY_SOURCE=2', language: 'cpp')
+  endif
+endif
 if get_option('fuzzers')
   sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=undefined']
   add_project_arguments('-fsanitize=fuzzer-no-link', sanitizers, language: 'cpp')
@@ -94,7 +105,6 @@ if programs
   zstd = dependency('libzstd', include_type: 'system')
   cli11 = dependency('CLI11', include_type: 'system')
   # The loop and the disk thread free what the other has allocated, which the C library's allocator does slowly.
-  sanitized = get_option('fuzzers') or get_option('b_sanitize') != 'none'
   jemalloc = dependency('jemalloc', required: get_option('jemalloc').disable_auto_if(sanitized))
   if get_option('tools')
     libedit = dependency('libedit', include_type: 'system')
