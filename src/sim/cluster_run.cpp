@@ -119,6 +119,7 @@ std::optional<Fault> ClusterRun::build_fault(const FaultSpec& spec) const {
 }
 
 void ClusterRun::start(Instant until) {
+  if (config_.machines && config_.seed % 2 == 1) world_.seed_with_aliases();
   if (config_.maintenance) maintenance_.emplace(world_, conditions_, reserves_, plain_).start(until, config_.machines);
   for (const auto& [number, fault] : result_.faults)
     if (fault.site == world_.config().site) schedule(faults_[number] = fault);

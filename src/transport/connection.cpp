@@ -201,6 +201,7 @@ void Connection::on_connected() {
 void Connection::send_hello(wire::Version newest) {
   wire::Hello ours = ours_;
   ours.newest = newest;
+  ours.is_probe = is_probe_;
   const std::size_t at = wire::begin_frame(socket_->output());
   socket_->output() += wire::encode(ours);
   wire::finish_frame(socket_->output(), at);
@@ -274,6 +275,12 @@ void Connection::on_hello_frame(BytesView body) {
   if (allowed) {
     version_ = *allowed;
     reader_.raise_limit(wire::frame_max);
+  }
+  if (version_ >= wire::probes_since && theirs_.is_probe && (dialled_ ? is_probe_ : owner_.is_connected(theirs_))) {
+    refused_ = is_probe_ = true;
+    if (dialled_) return owner_.on_alias(*this);
+    send_hello(ours_.newest);
+    return close();
   }
   if (allowed && !owner_.wants(*this)) {
     // The accepting node considers the connection up and may already have sent messages, so keep reading.

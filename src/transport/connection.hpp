@@ -30,6 +30,10 @@ class ConnectionOwner {
   /// Returns whether to keep a connection whose peer sent a valid hello. Closing it without our hello tells a dialling
   /// peer to use the other connection.
   virtual bool wants(Connection& connection) = 0;
+  /// Returns whether the process that has sent this hello has an established connection already.
+  virtual bool is_connected(const wire::Hello& theirs) const = 0;
+  /// Reports that a probe has reached a node which keeps its connection to this one. The probe ends.
+  virtual void on_alias(Connection& connection) = 0;
   /// Reports a completed handshake.
   virtual void on_up(Connection& connection) = 0;
   virtual void on_message(Connection& connection, wire::Message&& message) = 0;
@@ -68,6 +72,8 @@ class Connection final {
   /// Marks a dial that no request waits for. Its TLS handshake may take longer, because repeating the handshakes of an
   /// overloaded node keeps it overloaded.
   void mark_as_redial() { redial_ = true; }
+  /// Marks a dial of an address whose node is unknown. See wire::Hello::is_probe.
+  void mark_as_probe() { is_probe_ = true; }
   /// Names the process that a version 1 dial is for. A later one may have been upgraded, which its answer cannot show.
   void expect(Generation process) { expected_ = process; }
   /// Sends a ping, which the peer must answer in time.
@@ -143,6 +149,7 @@ class Connection final {
   bool up_ = false;
   bool closing_ = false;
   bool redial_ = false;
+  bool is_probe_ = false;
   bool broken_ = false;
   bool received_ = false;       ///< a frame after the hello
   bool served_client_ = false;  ///< since the last full-size ping

@@ -116,7 +116,11 @@ std::size_t Connections::send(const Address& to, const wire::Message& message) {
   UnknownPeer& unknown_peer = unknown_peers_[to];
   if (unknown_peer.waiting.size() > waiting_bytes_max) return 0;
   const std::size_t bytes = Connection::append_frame(message, unknown_peer.waiting);
-  if (unknown_peer.dialled == nullptr) unknown_peer.dialled = dial(to, ours_.newest);
+  if (unknown_peer.dialled != nullptr) return bytes;
+  const std::size_t earlier = connections_.size();
+  unknown_peer.dialled = dial(to, ours_.newest);
+  // A node without a peer has no connection to lose, and saves a round trip if others have not noticed that.
+  if (connections_.size() > earlier && up() > 0) unknown_peer.dialled->mark_as_probe();
   if (unknown_peer.dialled == nullptr) unknown_peers_.erase(to);
   return bytes;
 }
@@ -300,13 +304,7 @@ void Connections::on_message(Connection& connection, wire::Message&& message) {
 
 /// Redials and keeps the queued frames.
 void Connections::on_other_version(Connection& connection, wire::Version version) {
-  for (Peer& peer : peers_)
-    if (peer.dialled == &connection) dial(peer, version);
-  const auto unknown_peer = unknown_peers_.find(connection.remote());
-  if (unknown_peer != unknown_peers_.end() && unknown_peer->second.dialled == &connection) {
-    unknown_peer->second.dialled = dial(connection.remote(), version);
-    if (unknown_peer->second.dialled == nullptr) unknown_peers_.erase(unknown_peer);
-  }
+  dial_again(connection, version);
   for (const auto& redial : connections_)
     if (redial->is_dialling(1) && redial->remote() == connection.remote())
       redial->expect(connection.theirs().generation);

@@ -28,6 +28,9 @@ namespace starling::transport {
 ///
 /// After simultaneous dials, both ends keep the connection from the smaller id and drain the other.
 ///
+/// A node may have several addresses. A dial of an unknown address is therefore a probe: if it reaches a node that is
+/// connected already, that node only tells who it is, and the messages take the existing connection.
+///
 /// A connection that is not allowed, or is plain although both ends have the key, is retired: both ends queue
 /// their messages, the connection drains, and the end that began dials again. No message is lost or reordered, so the
 /// node is not told of a disconnection.
@@ -86,6 +89,8 @@ class Connections final : private ConnectionOwner {
   };
 
   bool wants(Connection& connection) override;
+  bool is_connected(const wire::Hello& theirs) const override;
+  void on_alias(Connection& connection) override;
   void on_up(Connection& connection) override;
   void on_message(Connection& connection, wire::Message&& message) override;
   void on_other_version(Connection& connection, wire::Version version) override;
@@ -100,6 +105,8 @@ class Connections final : private ConnectionOwner {
   void drop_surplus(Connection& connection);
   void retire_if_outdated(Connection& connection);
   Connection* add(std::unique_ptr<Socket> socket, const Address& remote, std::optional<wire::Version> dialled);
+  /// Moves all that waits for this dial to a new one.
+  void dial_again(Connection& connection, wire::Version newest);
   Connection* dial(const Address& to, wire::Version newest);
   void dial(Peer& peer, wire::Version newest);
   void dial_failed(Peer& peer, bool unwanted);

@@ -27,7 +27,11 @@ struct Hello {
   NodeId node;
   Generation generation;
   Address peer;  ///< where the sender listens for peers
+  /// From `probes_since` on. Of the dialler: it only knows an address, which may be another one of a node that it is connected
+  /// to. Of the other end: that is so, and this connection ends.
+  bool is_probe{};
 };
+inline constexpr Version probes_since = 7;
 Bytes encode(const Hello& hello);
 Result<Hello> decode_hello(BytesView body);  ///< tells HTTP and clients on the wrong port so in words
 

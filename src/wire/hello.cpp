@@ -34,9 +34,11 @@ std::string versions_of(const Hello& hello) {
 Bytes encode(const Hello& hello) {
   Bytes out;
   append_written(out, [&](auto to) {
-    to = to.array(hello.newest == 1 ? first_hello_items : hello_items);
+    const bool is_probe = hello.is_probe && hello.newest >= probes_since;
+    to = to.array(hello.newest == 1 ? first_hello_items : hello_items + (is_probe ? 1 : 0));
     to = to.str_head(magic.size()).raw(magic).natural(hello.newest);
-    return write_all(hello.newest > 1 ? to.natural(hello.oldest) : to, who(hello), hello.newest);
+    to = write_all(hello.newest > 1 ? to.natural(hello.oldest) : to, who(hello), hello.newest);
+    return is_probe ? write_all(to, std::tie(hello.is_probe), hello.newest) : to;
   });
   return out;
 }
@@ -50,11 +52,13 @@ Result<Hello> decode_hello(BytesView body) {
   hello.oldest = 1;
   if (hello.newest > 1) read(reader, hello.oldest);
   read_all(reader, who(hello));
+  const bool has_flag = hello.newest >= probes_since && items > hello_items;
+  if (has_flag) read(reader, hello.is_probe);
+  const std::size_t known_items = hello.newest == 1 ? first_hello_items : hello_items + (has_flag ? 1 : 0);
   // A later version may have more to say.
-  for (std::size_t more = hello_items; more < items && hello.newest > newest_version; ++more) reader.skip();
-  const bool is_whole = hello.newest == 1                ? items == first_hello_items
-                        : hello.newest <= newest_version ? items == hello_items
-                                                         : items >= hello_items;
+  for (std::size_t more = known_items; more < items && hello.newest > newest_version; ++more) reader.skip();
+  const bool is_whole = hello.newest <= newest_version ? items == known_items && has_flag == hello.is_probe
+                                                       : items >= known_items;
   const bool is_range = hello.oldest >= 1 && hello.oldest <= hello.newest;
   if (!reader.finished() || !is_whole || !is_range || !hello.node) return std::unexpected(no_hello(body));
   return hello;

@@ -53,6 +53,14 @@ struct IdleCluster {
   World world;
 };
 
+TEST_CASE("seeds that are other addresses of the members break no connection") {
+  IdleCluster cluster(4);
+  World& world = cluster.world;
+  world.seed_with_aliases();
+  world.run_for(2min);
+  for (HostIndex host = 0; host < world.hosts(); ++host) CHECK_FALSE(cluster.reports(host, ""));
+}
+
 TEST_CASE("idle traffic per node does not grow with the cluster") {
   const std::uint64_t of_ten = IdleCluster(10).bytes_per_node(10s);
   const std::uint64_t of_forty = IdleCluster(40).bytes_per_node(10s);

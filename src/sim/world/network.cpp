@@ -35,9 +35,19 @@ Duration Network::delay() {
 
 Duration Network::delay(HostIndex from, HostIndex to) { return delay() + links_.slowness(from, to); }
 
+Address Network::alias_of(Address address) {
+  address.ip[network_byte] = alias_network;
+  return address;
+}
+
+Address Network::without_alias(Address address) {
+  if (address.ip[network_byte] == alias_network) address.ip[network_byte] = announced_network;
+  return address;
+}
+
 std::optional<HostIndex> Network::listener(Address address) const {
   for (HostIndex host = 0; host < desks_.size(); ++host)
-    if (desks_[host].endpoint.up() && desks_[host].endpoint.hello().peer == address) return host;
+    if (desks_[host].endpoint.up() && desks_[host].endpoint.hello().peer == without_alias(address)) return host;
   return std::nullopt;
 }
 
@@ -47,7 +57,8 @@ void Network::send_datagram(HostIndex from, Address to, Bytes bytes) {
   count_sent(from, bytes.size());
   if (random_.chance(weather_.loss_per_mille, 1000)) return;
   if (random_.chance(weather_.corrupt_per_mille, 1000)) damage(bytes);
-  const Address source = desks_[from].endpoint.hello().peer;
+  const Address own = desks_[from].endpoint.hello().peer;
+  const Address source = to == without_alias(to) ? own : alias_of(own);
   const auto host = listener(to);
   const int copies = random_.chance(weather_.twice_per_mille, 1000) ? 2 : 1;
   for (int i = 0; i < copies; ++i)
@@ -114,13 +125,13 @@ void Network::tick_later(HostIndex host, Duration after) {
 
 std::optional<HostIndex> Network::machine_at(const Address& address) const {
   for (const Desk& desk : desks_)
-    if (desk.endpoint.hello().peer.ip == address.ip) return desk.host;
+    if (desk.endpoint.hello().peer.ip == without_alias(address).ip) return desk.host;
   return std::nullopt;
 }
 
 Machines::PortState Network::port_state(HostIndex host, const Address& address) const {
   const Endpoint& endpoint = desks_[host].endpoint;
-  if (endpoint.hello().peer != address) return PortState::abandoned;
+  if (endpoint.hello().peer != without_alias(address)) return PortState::abandoned;
   return endpoint.up() ? PortState::open : PortState::closed;
 }
 

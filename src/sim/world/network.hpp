@@ -40,6 +40,9 @@ class Network final : private Machines {
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
+  /// Returns the address of the same listener in a second network, which no node announces.
+  static Address alias_of(Address address);
+
   HostIndex attach(Endpoint& endpoint);
   /// Its process died: its connections break, what it had learned is forgotten.
   void on_down(HostIndex host);
@@ -72,6 +75,10 @@ class Network final : private Machines {
   std::uint64_t bytes_sent_by(HostIndex host) const { return desks_[host].bytes_sent; }
 
  private:
+  static constexpr std::size_t network_byte = 12;
+  static constexpr std::uint8_t announced_network = 10, alias_network = 172;
+  static Address without_alias(Address address);
+
   /// The links of one process, and what they have to tell it.
   struct Desk final : transport::Driver {
     Desk(Network& its_network, HostIndex its_host, Endpoint& its_endpoint)

@@ -112,6 +112,15 @@ void World::tell_who_moved() {
   for (const auto& host : hosts_) host->resolve_seeds(addresses);
 }
 
+void World::seed_with_aliases() {
+  for (const auto& one : hosts_) {
+    std::vector<Address> seeds = one->config().seeds;
+    for (const auto& other : hosts_)
+      if (other->ready()) seeds.push_back(Network::alias_of(other->peer()));
+    if (one->ready()) one->resolve_seeds(seeds);
+  }
+}
+
 bool World::is_known_to_seeds(HostIndex host) const {
   return hosts_[host]->peer() == address_of(host) || std::ranges::count(seeds_, hosts_[host]->peer()) > 0;
 }

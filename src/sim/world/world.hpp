@@ -65,6 +65,8 @@ class World {
   /// find each other.
   void tell_who_moved();
   bool is_known_to_seeds(HostIndex host) const;
+  /// Gives each ready node the other address of every such node, and its own, as further seeds.
+  void seed_with_aliases();
   void cut(HostIndex a, HostIndex b);
   /// Restarts a host that may be damaged with a check of all its files, as the scrub would in time. A directory that
   /// cannot be salvaged is wiped, as the node's last message advises.

@@ -69,10 +69,11 @@ struct Node : Driver {
     return made.back();
   }
   void send_hello(const Made& socket, std::uint64_t node, Generation generation = Generation{1},
-                  const Address& peer = theirs) {
+                  const Address& peer = theirs, bool is_probe = false) {
     Bytes frame;
     const std::size_t at = wire::begin_frame(frame);
-    frame += wire::encode(wire::Hello{.node = NodeId{node}, .generation = generation, .peer = peer});
+    frame +=
+        wire::encode(wire::Hello{.node = NodeId{node}, .generation = generation, .peer = peer, .is_probe = is_probe});
     wire::finish_frame(frame, at);
     socket.connection->on_bytes(frame);
   }
@@ -280,6 +281,38 @@ TEST_CASE_FIXTURE(Node, "a node and the address where it listens are dialled onc
   send_hello(made[0], 6);
   CHECK(made[0].output.size() == hello + waits);
   CHECK(count<port::PeerConnected>() == 1);
+}
+
+TEST_CASE_FIXTURE(Node, "a dial to another address of a connected node costs no connection at either end") {
+  Made& working = connect(theirs);
+  send_hello(working, 6);
+  const auto says_probe = [](const Made& socket) {
+    return wire::decode_hello(BytesView(socket.output).substr(sizeof(std::uint32_t))).value().is_probe;
+  };
+  SUBCASE("the other end dials") {
+    Made& second = connect(elsewhere);
+    send_hello(second, 6, Generation{1}, theirs, true);
+    CHECK(says_probe(second));
+    CHECK(second.closing);
+  }
+  SUBCASE("this end dials") {
+    connections.send(elsewhere, wire::StreamPing{1});
+    made[1].connection->on_connected();
+    CHECK(says_probe(made[1]));
+    send_hello(made[1], 6, Generation{1}, theirs, true);
+    CHECK(has_sent(working, wire::StreamPing{1}));
+  }
+  SUBCASE("it has reached a node whose connection only this end has lost") {
+    connections.send(elsewhere, wire::StreamPing{1});
+    made[1].connection->on_connected();
+    send_hello(made[1], 7, Generation{1}, elsewhere, true);
+    made.at(2).connection->on_connected();
+    CHECK_FALSE(says_probe(made[2]));
+    send_hello(made[2], 7, Generation{1}, elsewhere);
+    CHECK(has_sent(made[2], wire::StreamPing{1}));
+  }
+  CHECK_FALSE(working.closing);
+  CHECK(count<port::PeerDisconnected>() == 0);
 }
 
 TEST_CASE_FIXTURE(Node, "a node is not dialled at an address where another node is connected") {
