@@ -44,10 +44,11 @@ struct Placed : Changing {
     return host;
   }
   /// Starts one of the `count` nodes of machine "new".
-  void start_one_of(std::uint32_t count, const std::string& node_name, bool at_once = true) {
+  void start_one_of(std::uint32_t count, const std::string& node_name, bool at_once = true,
+                    const std::string& machine = "new") {
     Host& host = world.add_host({world.host(0).peer()});
     watch(host);
-    host.label("", "new");
+    host.label("", machine);
     host.config().name = node_name;
     host.config().node_count = count;
     host.config().join_at_once = at_once;
@@ -297,6 +298,38 @@ TEST_CASE("a name that a node shares with its machine never makes a stop look sa
   CHECK(scene.say(Kind::leave, {"new"}).contains("write 'machine:new'") == (first == "new"));
   scene.settle();
   CHECK(scene.ring().members().size() == (first == "new" ? 5 : 4));
+}
+
+TEST_CASE("stops, reconciling and replacing follow a service, whatever its machine is called") {
+  Placed scene({.hosts = 4, .machines = 2, .node = Scene::small_node()});
+  for (const char* name : {"db", "db.2"}) scene.start_one_of(2, name);
+  scene.settle();
+  const auto is_member = [&](HostIndex host) { return scene.ring().find(scene.world.host(host).id()) != nullptr; };
+  const auto size = [&] { return scene.ring().members().size(); };
+
+  SUBCASE("a stop") {
+    for (const char* word : {"db", "db.2"})
+      for (const char* other : {"n0", "n2"}) CHECK(scene.why_not_stop({word, other}) != "");
+    const std::string id = to_string(scene.world.host(4).id());
+    CHECK((scene.why_not_stop({id, "n0"}) == "" || scene.why_not_stop({id, "n2"}) == ""));
+  }
+  SUBCASE("reconciling") {
+    const port::ChangeRequest request{.kind = Kind::reconcile};
+    CHECK(scene.say(request, {"m0", "m1", "db"}).starts_with("the members are"));
+  }
+  SUBCASE("replacing") {
+    for (const char* name : {"next", "next.2"}) scene.start_one_of(2, name, false, "other");
+    CHECK_FALSE(scene.say(Kind::replace, {"db", "next"}).starts_with("refused"));
+    scene.settle();
+    CHECK((size() == 6 && is_member(6) && is_member(7) && !is_member(5)));
+  }
+  SUBCASE("replacing one node") {
+    scene.start_one_of(1, "next", false, "other");
+    CHECK_FALSE(scene.say(Kind::replace, {"db.2", "next"}).starts_with("refused"));
+    scene.settle();
+    CHECK((size() == 6 && is_member(4) && !is_member(5)));
+  }
+  scene.check_promises();
 }
 
 TEST_CASE("advice and reports fit the nodes of one kvnode, from their join to their removal") {

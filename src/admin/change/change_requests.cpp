@@ -93,6 +93,8 @@ Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, 
                       name.words));
   }
   if (request.kind == Kind::relabel) intent.relabelled = changed_labels(roster);
+  if (intent.swap)
+    if (auto whole = expand_replacement(roster, request, intent, now); !whole) return std::unexpected(whole.error());
   if (!request.nodes.empty()) intent.relabelled = new_machines(roster);
   return intent;
 }

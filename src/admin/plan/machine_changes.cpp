@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "admin/plan/placement.hpp"
 #include "base/node_name.hpp"
 #include "health/observe/machines.hpp"
 #include "ring/domains.hpp"
@@ -75,6 +76,25 @@ std::size_t machines_per_key(const ring::Ring& ring, const topology::Intent& int
   const auto members = topology::members_after(ring, intent);
   const std::size_t replicas = intent.replicas != 0 ? intent.replicas : ring.replicas();
   return members ? std::min(ring::machine_sizes(*members).size(), replicas) : 0;
+}
+
+Result<> expand_replacement(const health::Roster& roster, const port::ChangeRequest& request, topology::Intent& intent,
+                            Instant now) {
+  const health::Machines machines(roster, now);
+  const NodeId gone = intent.go.front(), come = intent.come.front().id;
+  if (!machines.is_first(gone) || request.nodes.front().words == to_string(gone)) return {};
+  const std::string machine = intent.come.front().machine;
+  if (starting_machines(roster, now).contains(machine)) return fail(ErrorCode::not_ready, still_starting(machine));
+  const std::vector<NodeId> new_service = machines.service_of(come, request.nodes.back());
+  // Where only some nodes of a service have lost their disks, its others stay.
+  if (std::ranges::contains(machines.service_of(come, {}), gone)) return {};
+  for (const wire::JoinAsk& ask : roster.waiting(now))
+    if (ask.node != come && machines.is_first(come) && std::ranges::contains(new_service, ask.node))
+      intent.come.push_back(member_of(ask));
+  for (const NodeId node : machines.service_of(gone, {}))
+    if (node != gone && roster.ring().find(node) != nullptr) intent.go.push_back(node);
+  intent.swap = intent.come.size() + intent.go.size() == 2;
+  return {};
 }
 
 Result<std::vector<std::string>> expand_machines(const health::Roster& roster, port::ChangeRequest& request,

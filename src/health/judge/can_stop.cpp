@@ -140,19 +140,22 @@ port::ClientReply judge_stop(const Roster& roster, const port::CanStopRequest& r
   port::CanStopReply ask_again{"this node does not know the names of all members yet: ask again"};
   const Machines machines(roster, now);
   for (const port::NodeName& name : request.nodes) {
+    const std::size_t earlier = nodes.size();
     if (const auto machine = machines.find(name)) {
       if (machine->nodes.empty()) return port::Failure{unknown_machine(*machine), {}};
       if (has_nameless_member(roster)) return ask_again;
       nodes.insert(machine->nodes.begin(), machine->nodes.end());
       if (!machine->is_node_name) continue;
-      warnings.push_back(fmt::format(
-          "'{}' is a node and a machine, and this answer is for both; to ask for the node alone, give its id",
-          name.words));
     }
     const auto node = find_process(roster, name, now);
     if (!node) return port::Failure{node.error(), {}};
     if (!roster.membership.reachable(*node) && has_nameless_member(roster)) return ask_again;
-    nodes.insert(*node);
+    nodes.insert_range(machines.service_of(*node, name));
+    if (nodes.size() > earlier + 1)
+      warnings.push_back(fmt::format(
+          "'{}' is a node and a machine or service, and this answer is for both; to ask for the node alone, give its "
+          "id",
+          name.words));
   }
 
   const Stop stop(roster, nodes, is_ring_changing, now);

@@ -43,6 +43,38 @@ Machine Machines::called(std::string_view name) const {
   return found;
 }
 
+std::string Machines::name_of(NodeId node) const {
+  const auto named = std::ranges::find(known_, node, &membership::Named::node);
+  return named == known_.end() ? std::string() : named->name;
+}
+
+bool Machines::is_first(NodeId node) const {
+  const std::string name = name_of(node);
+  const auto extends_it = [&](const membership::Named& one) { return first_node_name(one.name) == name; };
+  return std::ranges::any_of(known_, extends_it);
+}
+
+std::vector<NodeId> Machines::service_of(NodeId node, const port::NodeName& word) const {
+  const auto machine = machine_of_.find(node);
+  if (machine == machine_of_.end() || machine->second.empty() || word.words == to_string(node)) return {node};
+  const std::string own = name_of(node), first(is_first(node) ? own : first_node_name(own));
+  std::vector<NodeId> nodes = called(machine->second).nodes;
+  std::erase_if(nodes, [&](NodeId other) {
+    const std::string name = name_of(other);
+    return name != first && first_node_name(name) != first;
+  });
+  return nodes;
+}
+
+std::optional<Machine> Machines::find_service(const port::NodeName& name) const {
+  for (const NodeId node : find_nodes(name, known_)) {
+    std::vector<NodeId> nodes = service_of(node, name);
+    if (is_first(node) && std::ranges::any_of(nodes, [&](NodeId other) { return name_of(other) != name_of(node); }))
+      return Machine{machine_of_.at(node), std::move(nodes), true};
+  }
+  return std::nullopt;
+}
+
 std::optional<Machine> Machines::find(const port::NodeName& name) const {
   const std::string& word = name.words;
   const std::vector<NodeId> meant = find_nodes(name, known_);
@@ -56,13 +88,9 @@ std::optional<Machine> Machines::find(const port::NodeName& name) const {
   Machine machine = called(word);
   if (machine.nodes.empty() && long_names.size() == 1) machine = called(*long_names.begin());
 
-  const auto name_of = [&](NodeId node) {
-    const auto named = std::ranges::find(known_, node, &membership::Named::node);
-    return named == known_.end() ? std::string() : named->name;
-  };
   const std::string node_name = meant.empty() ? word : name_of(meant.front());
   const auto has_its_name = [&](NodeId node) { return name_of(node) == node_name; };
-  if (std::ranges::all_of(machine.nodes, has_its_name)) return std::nullopt;
+  if (std::ranges::all_of(machine.nodes, has_its_name)) return find_service(name);
   // A host name that fits only one node means that node, unless the others were started with it by node.count.
   const auto is_sibling = [&](NodeId node) { return first_node_name(name_of(node)) == node_name; };
   machine.is_node_name = !meant.empty() && std::ranges::all_of(meant, has_its_name) &&

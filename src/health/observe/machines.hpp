@@ -26,14 +26,21 @@ class Machines {
   Machines(const wire::MemberUpdate& self, const std::vector<wire::JoinAsk>& others);
 
   /// Returns the machine that the word can stand for, unless it means no more than one node's name or host name.
-  /// An unknown "machine:NAME" gives a machine without nodes.
+  /// An unknown "machine:NAME" gives a machine without nodes. The first node of a service gives that service's nodes.
   std::optional<Machine> find(const port::NodeName& name) const;
   /// Returns the nodes of a machine in a list of all wanted members, or none if the word is no machine. A node's name
   /// means its machine too unless the list names another node of it, so that no node is decommissioned by oversight.
   std::vector<NodeId> find_wanted(const port::NodeName& name, const std::vector<port::NodeName>& list) const;
   Machine called(std::string_view name) const;
+  /// Returns the node, and the others that its kvnode runs. A word that is the node's id means it alone.
+  std::vector<NodeId> service_of(NodeId node, const port::NodeName& word) const;
+  /// Returns whether the node bears the name of its service, and not NAME.N.
+  bool is_first(NodeId node) const;
+  std::string name_of(NodeId node) const;
 
  private:
+  std::optional<Machine> find_service(const port::NodeName& name) const;
+
   std::vector<membership::Named> known_;
   std::map<NodeId, std::string> machine_of_;
 };
