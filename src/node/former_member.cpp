@@ -1,5 +1,6 @@
 #include "node/former_member.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/node_files.hpp"
@@ -14,6 +15,15 @@ std::vector<Address> addresses(const Cluster& cluster) {
   std::vector<Address> addresses = cluster.config.seeds;
   for (const auto& contact : cluster.roster.contacts()) addresses.push_back(contact.peer);
   return addresses;
+}
+
+/// Returns whether a member has this node's name and address, and so has run in its place while its disk was away.
+bool has_stand_in(const Cluster& cluster) {
+  const auto& gossip = cluster.roster.membership;
+  return std::ranges::any_of(cluster.ring().members(), [&](const ring::Member& member) {
+    const wire::MemberUpdate* known = gossip.find(member.id);
+    return known != nullptr && known->name == gossip.self().name && known->peer == gossip.self().peer;
+  });
 }
 
 /// Deletes the partitions that were handed over, since no later delete will reach this disk.
@@ -53,6 +63,7 @@ void FormerMember::after_step(Rooms& rooms, Cluster& cluster, Instant now, port:
   }
   const transfer::Leftovers& leftovers = cluster.transfer.leftovers();
   if (!leftovers.known_by_now()) return;
+  if (was_member_ && has_stand_in(cluster)) was_member_ = false;
   if (was_member_ || cluster.fenced || cluster.config.surplus) {
     if (rooms.life == Rooms::Life::stopping || !has_handed_over(cluster, now, out)) return;
     if (!cluster.fenced && !has_erased_files(cluster, now, out)) return;
@@ -77,6 +88,7 @@ std::string FormerMember::waits_for(const Cluster& cluster) const {
         "then, and it can join as a new node");
   if (cluster.transfer.leftovers().kept() > 0 || !cluster.transfer.leftovers().known())
     return "it is no longer a member, and is handing over its data; then it can join again";
+  if (has_stand_in(cluster)) return "it takes its place back from the node that ran here with another data directory";
   return "it is no longer a member: run 'kvcli cluster join' on a member to add it again";
 }
 

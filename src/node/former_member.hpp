@@ -12,7 +12,8 @@ struct Cluster;
 struct Rooms;
 
 /// Handles a node that is not in its own ring. It hands over its data, and exits once a majority of the members knows
-/// that it has left. If restarted, it asks to rejoin, unless it was removed by force.
+/// that it has left. If restarted, it asks to rejoin, unless it was removed by force. It does so at once if the
+/// member at its address is a node that has run there with another directory.
 class FormerMember {
  public:
   void after_step(Rooms& rooms, Cluster& cluster, Instant now, port::Outbox& out);

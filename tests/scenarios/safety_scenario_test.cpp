@@ -343,6 +343,27 @@ TEST_CASE("takeover: a successor may lose its volume too") {
   site.check_keys();
 }
 
+TEST_CASE("takeover: a directory that is mounted late takes its place back") {
+  Site site(3);
+  Host& host = site.world.host(2);
+  const NodeId first = host.id();
+  host.kill();
+  const DirectoryCopy unmounted = host.disk().copy();
+  site.start_empty(2);
+  REQUIRE(site.becomes_ready(2));
+  site.world.run_for(5s);
+  host.ask_to_stop();
+  REQUIRE(site.world.run_until([&] { return !host.up(); }, 30s));
+  host.disk().restore(unmounted);
+  host.start();
+  site.world.run_for(12s);
+  REQUIRE(host.up());
+  CHECK(site.findings(0) == "");
+  CHECK(ring_at(site.world, 0)->find(first) != nullptr);
+  CHECK(ring_at(site.world, 0)->members().size() == 3);
+  site.check_keys();
+}
+
 TEST_CASE("takeover: it waits while writes could be lost, until the directory returns or the loss is accepted") {
   Site site(3, with_replicas(1));
   Host& host = site.world.host(2);

@@ -88,8 +88,11 @@ std::vector<Takeover> takeovers(const health::Roster& roster, Instant now) {
   const auto members = roster.ring().members();
   for (const wire::JoinAsk& ask : roster.waiting(now)) {
     const auto member = std::ranges::find_if(members, [&](const auto& one) { return succeeds(roster, ask, one.id); });
-    // Gossip knows only nodes that have been members.
-    if (roster.membership.known(ask.node) || !topology::may_join(ask, roster.ring())) continue;
+    if (!topology::may_join(ask, roster.ring())) continue;
+    // Gossip knows only nodes that have been members. Such a node's ask may be older than its successor.
+    if (roster.membership.known(ask.node) && (member == members.end() || !roster.membership.reachable(ask.node) ||
+                                              roster.membership.find(member->id)->peer != ask.peer))
+      continue;
     if (member != members.end())
       found.push_back({ask, member->id, obstacle_to(roster, ask, member->id, now)});
     else if (const auto nameless = nameless_member(roster))

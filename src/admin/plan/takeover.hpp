@@ -9,7 +9,8 @@
 namespace starling::admin {
 
 /// An empty node that asks to join under a member's name and address. It replaces that member under a new id, because
-/// the member's votes are gone with its directory. Should the directory return, it hands over its data.
+/// the member's votes are gone with its directory. Should the directory return, it hands over its data,
+/// and is then empty and takes over in turn.
 struct Takeover {
   wire::JoinAsk successor;
   NodeId predecessor;

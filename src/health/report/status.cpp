@@ -162,7 +162,8 @@ std::optional<port::Problem> few_replicas_problem(const ring::Ring& ring) {
       fmt::format(
           "each key is on {} instead of {} nodes, because there are no more members: {}", replicas, ring.replicas(),
           replicas == 1 ? "losing this node loses all data" : "quorum reads and writes tolerate fewer failed nodes"),
-      "start more nodes whose 'cluster.seeds' name a member: they join automatically"};
+      "start more nodes whose 'cluster.seeds' name a member: they join automatically. For a node that has been a "
+      "member before, or has cluster.join = \"manual\", run 'kvcli cluster join NODE'"};
 }
 
 /// A member that was downgraded while it was down has missed the ring that would have stopped it.
