@@ -36,6 +36,11 @@ std::string describe_exit(int status) {
   return fmt::format("was ended by signal {} ({})", WTERMSIG(status), strsignal(WTERMSIG(status)));
 }
 
+bool is_storage_fault(const Error& error) {
+  using enum ErrorCode;
+  return error.code == storage_failed || error.code == disk_full || error.code == denied;
+}
+
 /// Has neither threads nor an event loop, so that a forked child can run a node directly.
 class Launcher {
  public:
@@ -97,7 +102,8 @@ class Launcher {
   bool may_start(const Child& child) const {
     if (stopping_ || elapsed_ < child.start_at) return false;
     const auto is_loading = [&](const Child& other) {
-      return !other.is_new && board_[other.number].state == NodeState::down;
+      const Board::Entry& entry = board_[other.number];
+      return !other.is_new && entry.state == NodeState::down && !entry.lacks_storage;
     };
     return has_started_ || !child.is_new || std::ranges::none_of(children_, is_loading);
   }
@@ -138,7 +144,7 @@ class Launcher {
     const auto derive = [&](const Settings& machine) {
       Settings own = node_settings(machine, child.number);
       if (!http_.address) own.listen.http.clear();
-      own.restored = own.restored && !has_started_;
+      own.restored = own.restored && !board_[child.number].has_started;
       return own;
     };
     const auto again = [&]() -> Result<Settings> {
@@ -146,7 +152,11 @@ class Launcher {
       return machine ? derive(*machine) : machine;
     };
     const Launch launch{layout_, board_, child.number, http_, redis_};
-    const auto served = serve(derive(settings_), again, &launch);
+    Result<> served;
+    if (settings_.storage.engine != EngineKind::memory)
+      served = occupy_directory(node_directory(settings_.node.data_dir, child.number));
+    if (served) served = serve(derive(settings_), again, &launch);
+    board_[child.number].lacks_storage = !served && is_storage_fault(served.error());
     if (!served) Log(settings_.log.level, settings_.log.format, child.name).error(served.error().message);
     return served ? 0 : 1;
   }
@@ -166,9 +176,11 @@ class Launcher {
     if (!stopping_ || (status != 0 && !obeyed)) on_failure(child, describe_exit(status));
   }
 
-  /// A failed start ends all nodes, so that the operator learns of it as with a single node.
+  /// A failed start ends all nodes, so that the operator learns of it as with a single node. A failed disk does so only
+  /// if no node has a sound one.
   void on_failure(Child& child, const std::string& what) {
-    if (has_started_ && !stopping_) {
+    const auto lacks_storage = [&](const Child& one) { return board_[one.number].lacks_storage.load(); };
+    if ((has_started_ || (lacks_storage(child) && !std::ranges::all_of(children_, lacks_storage))) && !stopping_) {
       child.start_at = elapsed_ + restart_delay;
       return log_.warning(fmt::format("node {} {}: restarting it in {} s", child.name, what, restart_delay / 1s));
     }
@@ -190,7 +202,10 @@ class Launcher {
     if (watchdog_period() && elapsed_ % 500ms == 0s) notify_service_manager("WATCHDOG=1");
     if (stopping_ || children_.empty()) return;
     const auto has_started = [&](const Child& child) { return board_[child.number].has_started.load(); };
-    if (!std::ranges::all_of(children_, has_started)) {
+    const auto is_settled = [&](const Child& child) {
+      return has_started(child) || board_[child.number].lacks_storage;
+    };
+    if (!std::ranges::all_of(children_, is_settled) || std::ranges::none_of(children_, has_started)) {
       if (elapsed_ % 20s == 0s) extend_start_timeout(60s);
       return;
     }
@@ -246,9 +261,11 @@ Result<> launch_nodes(const Settings& settings, const Layout& layout, const Read
   if (http && endpoints.http) log.info("the nodes share the HTTP address " + to_string(endpoints.http));
   if (endpoints.redis) log.info("the nodes share the Redis address " + to_string(endpoints.redis));
 
+  // The nodes count each other's directories. Each reports a fault of its own, but the first one contains all others.
   if (settings.storage.engine != EngineKind::memory)
     for (const std::uint32_t number : layout.numbers)
-      if (auto occupied = occupy_directory(node_directory(settings.node.data_dir, number)); !occupied) return occupied;
+      if (auto occupied = occupy_directory(node_directory(settings.node.data_dir, number)); !occupied && number == 1)
+        return occupied;
   return Launcher(settings, layout, again, std::move(http).value_or(SharedPort{}), *std::move(redis), log).run();
 }
 

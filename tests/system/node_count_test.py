@@ -172,6 +172,24 @@ class NodeCount(harness.SystemTest):
         self.assertNotIn("runs as process", a.log_text())
         self.assertEqual(fetch(a, "/metrics")[0], 200)
 
+    def test_a_dead_disk_keeps_only_its_own_node_from_starting(self) -> None:
+        a = self.machine("a", 3).start("3 of 3 nodes are ready")
+        kvcli(a, "-w", "all", "put", "k", "v")
+        a.stop()
+        directory, disk = a.data / "kvnode.2", self.root / "disk"
+        directory.rename(self.root / "unmounted")
+        directory.symlink_to(disk)
+        a.start("of 3 nodes are ready")
+        self.wait_until(lambda: kvcli(a, "get", "k") == "v\n", tolerate=Exception)
+        self.assertIn("Check its disk", a.log_text())
+        (self.root / "unmounted").rename(disk)
+        self.wait_until(lambda: kvcli(a, "-r", "all", "get", "k") == "v\n", tolerate=Exception)
+
+    def test_a_list_of_members_may_have_any_line_ends(self) -> None:
+        a = self.machine("a", 3).start("3 of 3 nodes are ready")
+        for words in ["\ufeffa\r", "a.2\r", "a.3\r", "\r"], ["a\ra.2\ra.3\r"], ["a\r\n"], [a.peer + "\r"]:
+            self.assertIn("Reconciled", kvcli(a, "cluster", "reconcile", "--wait", *words))
+
     def test_a_node_that_cannot_start_ends_all(self) -> None:
         a = self.machine("a", 2)
         with socket.create_server(("127.0.0.1", a.client[1] + 10)):

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/node_name.hpp"
 #include "gateway/handlers/handler.hpp"
 
 namespace starling::gateway {
@@ -26,7 +27,8 @@ port::NodeName read_node(Arguments& arguments, BytesView words) {
 std::vector<port::NodeName> read_nodes(Arguments& arguments, const Option& option) {
   std::vector<port::NodeName> nodes;
   for (const BytesView node : arguments.items(option))
-    nodes.push_back(read_node(arguments, arguments.read_bytes(node, {.noun = "a node"})));
+    for (const BytesView line : split_node_lines(arguments.read_bytes(node, {.noun = "a node"})))
+      nodes.push_back(read_node(arguments, line));
   if (nodes.empty() && arguments.has(option)) arguments.fail(ErrorCode::invalid, "name at least one node");
   return nodes;
 }

@@ -30,7 +30,8 @@ class Board {
     std::atomic<Clock::time_point> heartbeat{};
     std::atomic<ClusterId> cluster{};
     std::atomic<std::uint64_t> index_entries{};
-    std::atomic<bool> has_started{};  ///< it has served, or waits for an operator
+    std::atomic<bool> has_started{};    ///< it has served, or waits for an operator
+    std::atomic<bool> lacks_storage{};  ///< its last start has failed for its own disk or files
   };
   static_assert(std::atomic<Clock::time_point>::is_always_lock_free, "a lock would not work between processes");
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <future>
 #include <optional>
+#include <ranges>
 
 #include "base/address.hpp"
 #include "base/host_port.hpp"
@@ -50,7 +51,8 @@ std::optional<std::string> announced_peer(Session& session, const HostPort& peer
 
 api::Result<std::vector<std::string>> numeric_peers(Session& session, const std::vector<std::string>& nodes) {
   std::vector<std::string> numeric;
-  for (const std::string& node : nodes) {
+  for (const std::string_view line : nodes | std::views::transform(split_node_lines) | std::views::join) {
+    const std::string node(line);
     auto address = numeric_peer(node, session.settings.timeout);
     if (!address) return std::unexpected(std::move(address).error());
     // Debian maps a machine's own name to loopback, while its node announces the external address.
