@@ -47,7 +47,9 @@ class IdempotentOperation final : public Task::State {
 
   void upload_value() {
     // With a request id, the upload's entry gets a hash of the value.
-    if (!key().is_request_id) task_.call().options.request_id = key().hash | 1;
+    const bool is_literal =
+        key().literal_hash != 0 && !task_.gateway().access.policy().allows(ring::Feature::idempotency_spellings);
+    if (!key().is_request_id) task_.call().options.request_id = (is_literal ? key().literal_hash : key().hash) | 1;
     task_.divert_result(
         [this](Outcome&& outcome) { task_.fail(error_before_lookup(key(), std::get<port::Failure>(outcome).error)); });
     large::begin_upload(task_, put().key, {}, [this](const large::UploadToken& token) {

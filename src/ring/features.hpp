@@ -154,6 +154,8 @@ struct Feature {
   static constexpr ClusterFeature unapplied_receipts{since("0.7.0")};
   /// An idempotency key that is used again after its window gives another request id (IdempotencyRecord::period).
   static constexpr ClusterFeature idempotency_periods{since("0.7.0")};
+  /// An idempotency key and its percent-encoding have one record.
+  static constexpr ClusterFeature idempotency_spellings{since("0.7.0")};
   /// See Member::is_awaited.
   static constexpr ClusterFeature awaited_leavers{since("0.7.0")};
   /// The policy has Consumer::closed, Sites::failovers and deferred resumes.

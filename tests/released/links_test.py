@@ -50,7 +50,7 @@ class Links(sites_harness.SitesTest):
         read = "feed", "read", "--consumer", "search", "--position-file", self.root / "position", "--once"
         first = site.members[0]
         for target in OVERWRITES:
-            self.assertEqual(send(first, "PUT", target, "old", "a")[0], 200)
+            self.assertEqual(send(first, "PUT", target, "old", "sale 1")[0], 200)
             self.assertEqual(send(first, "PUT", target, "new", "b")[0], 200)
         site.put("gone 0", "v")
         site.kvcli(*read)
@@ -59,12 +59,15 @@ class Links(sites_harness.SitesTest):
             site.kvcli("delete", f"gone {number}")
             self.assertIn(f"delete\tkey\t\t\tgone {number}", site.kvcli(*read).stdout)
             for target in OVERWRITES:
-                repeat = first, "PUT", target, "old", "a"
+                repeat = first, "PUT", target, "old", "sale 1"
                 self.wait_until(lambda: send(*repeat)[0] == 200)
             self.assertEqual((site.values("replaced"), site.kvcli("atomic", "get", "replaced").stdout),
                              (["new"], "new\n"))
         self.wait_until(lambda: site.kvcli("cluster", "upgrade", "finish", "--yes"), tolerate=AssertionError)
         self.assertIn("no effect", site.kvcli("-b", "ignored", "feed", "add", "search").stderr)
+        for target in OVERWRITES:
+            self.assertEqual(send(first, "PUT", target, "old", "sale 1")[0], 200)
+        self.assertEqual((site.values("replaced"), site.kvcli("atomic", "get", "replaced").stdout), (["new"], "new\n"))
         keys, position = [f"new {number}" for number in range(20)], (self.root / "position").read_text().strip()
         for key in keys:
             site.put(key, "v")

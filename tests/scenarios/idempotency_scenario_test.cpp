@@ -293,3 +293,23 @@ TEST_CASE("a full disk takes a delete with an Idempotency-Key") {
   CHECK(scene.http(0, keyed({"PUT", "/v1/kv/other", "v"})).status == 507);
   CHECK(scene.http(0, keyed({"DELETE", "/v1/kv/k"})).status == 200);
 }
+
+TEST_CASE("idempotency: a key is one write with and without the encoding of the TypeScript package") {
+  IdempotencyScene scene;
+  const auto add = [&](const std::string& key, std::optional<std::size_t> breaks_at = {}) {
+    return scene.http(0, HttpRequest{"POST", "/v1/atomic/sold?add=1"}.with("Idempotency-Key", key), breaks_at).status;
+  };
+  std::size_t sales = 0;
+  for (std::size_t step = 1; step <= 8; ++step) {
+    for (const auto& [plain, encoded] : {std::pair{"sale ", "sale%20"},
+                                         {"a%2F", "a%252F"},
+                                         {"b%2f", "b%252f"},
+                                         {"100%-", "100%25-"},
+                                         {"\xc3\xa9", "%c3%a9"}}) {
+      const std::string number = std::to_string(step);
+      add((step % 2 == 0 ? plain : encoded) + number, step);
+      for (const char* spelling : {plain, encoded}) CHECK(add(spelling + number) == 200);
+      CHECK(scene.value("/v1/atomic/sold") == std::to_string(++sales));
+    }
+  }
+}

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -212,8 +213,9 @@ inline constexpr auto named_bucket = [](const auto& action) -> std::optional<Byt
 /// A client's name for all attempts of one write, which need not state their age (tasks/idempotent_write.hpp).
 struct IdempotencyKey {
   std::uint64_t hash{};
-  Duration window{};     ///< for how long it is remembered
-  bool is_request_id{};  ///< a different write that reuses it is then a write of its own, and is not refused
+  Duration window{};             ///< for how long it is remembered
+  bool is_request_id{};          ///< a different write that reuses it is then a write of its own, and is not refused
+  std::uint64_t literal_hash{};  ///< of the header as it was sent, by which release 0.6.0 knows the key; 0 if the same
 };
 
 struct Operation {
@@ -236,6 +238,8 @@ struct Call {
   Bytes subject{};
   /// "atomic" or "plain" if the result, or the present part, found no key but one of that kind (other_kind.hpp).
   std::string_view other_kind{};
+  std::shared_ptr<const std::vector<Bytes>>
+      writable_buckets{};  ///< with an InfoReply; null if the caller may write all
 
   /// Has the result's handles and upload tokens signed. `key` is the one that is read, or the start of all scanned.
   void sign(const std::optional<Secret>& with, BytesView key) {

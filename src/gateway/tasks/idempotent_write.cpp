@@ -19,11 +19,6 @@ namespace {
 /// Times are rounded to milliseconds at several steps, and none of them may make a write seem younger.
 constexpr std::uint64_t age_margin_ms = 5;
 
-Bytes record_name(const std::string& user, const IdempotencyKey& key, const WriteTerms& terms) {
-  return fmt::format("{:x}/{:x}/{:x}/{}/{}", key.hash, key.is_request_id ? terms.fingerprint : 0, terms.part, user,
-                     terms.key.bytes);
-}
-
 /// Returns a refusal as in doubt, unless it is about the request itself and so holds for every attempt.
 Error doubted(Error error) {
   using enum ErrorCode;
@@ -51,11 +46,16 @@ IdempotentWrite::IdempotentWrite(Task& task, const IdempotencyKey& key, WriteTer
       done_(std::move(done)),
       began_(task.gateway().now()),
       partitions_(task.gateway().partitions()),
-      record_key_(idempotency_record_key(record_name(task.guard().user(), key, terms_), terms_.deletes,
-                                         terms_.key.token, partitions_)),
+      record_key_(record_key_for(key.hash)),
       own_{.fingerprint = terms_.fingerprint, .attempt = task.gateway().random() | 1, .upload = terms_.upload} {}
 
 // --- The record ---
+
+ring::Key IdempotentWrite::record_key_for(std::uint64_t hash) const {
+  const Bytes name = fmt::format("{:x}/{:x}/{:x}/{}/{}", hash, key_.is_request_id ? terms_.fingerprint : 0, terms_.part,
+                                 task_.guard().user(), terms_.key.bytes);
+  return idempotency_record_key(name, terms_.deletes, terms_.key.token, partitions_);
+}
 
 template <class Request>
 void IdempotentWrite::send(Request request, QuorumLevel Request::*level, const Then<port::ClientReply&&>& then) {
@@ -149,7 +149,16 @@ bool IdempotentWrite::answer_from(const Records& records) {
 
 void IdempotentWrite::begin(Then<> write) {
   write_ = std::move(write);
-  read_records([this](const Records& earlier) { announce(earlier); });
+  const auto start = [this](const Records& earlier) { announce(earlier); };
+  if (key_.literal_hash == 0) return read_records(start);
+  // Until the upgrade is finished, a new record goes where older members look. Earlier attempts may have used either.
+  ring::Key preferred = record_key_for(key_.literal_hash);
+  if (task_.gateway().access.policy().allows(ring::Feature::idempotency_spellings)) std::swap(preferred, record_key_);
+  read_records([=, this](const Records& earlier) {
+    if (!earlier.empty() || own_.period != 0) return start(earlier);
+    record_key_ = preferred;
+    read_records(start);
+  });
 }
 
 void IdempotentWrite::announce(const Records& earlier) {

@@ -44,6 +44,7 @@ class IdempotentWrite final : public Task::State {
  private:
   using Records = std::vector<IdempotencyRecord>;
 
+  ring::Key record_key_for(std::uint64_t hash) const;
   /// Continues with the key's records, unless they decide the result.
   void read_records(const Then<const Records&>& then);
   bool was_overtaken_by(const IdempotencyRecord& unapplied) const;
@@ -72,7 +73,7 @@ class IdempotentWrite final : public Task::State {
   const Then<Outcome&&> done_;
   const Instant began_;
   const std::uint32_t partitions_;
-  const ring::Key record_key_;
+  ring::Key record_key_;
   Then<> write_;
   IdempotencyRecord own_;
   Bytes context_;     ///< of the last read of the record

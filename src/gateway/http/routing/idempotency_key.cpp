@@ -8,6 +8,7 @@
 
 #include "base/hash.hpp"
 #include "gateway/http/syntax/fields.hpp"
+#include "gateway/http/syntax/target.hpp"
 
 namespace starling::gateway::http {
 namespace {
@@ -18,6 +19,29 @@ constexpr std::size_t ulid_digits = 26;
 
 std::string_view without_enclosure(std::string_view text, char open, char close) {
   return text.size() >= 2 && text.front() == open && text.back() == close ? text.substr(1, text.size() - 2) : text;
+}
+
+/// Encodes a key as the TypeScript package does.
+std::string package_spelling(std::string_view key) {
+  constexpr std::string_view plain = "-.0123456789:ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz";
+  std::string spelling;
+  for (const char byte : key)
+    spelling += plain.contains(byte) ? std::string(1, byte) : fmt::format("%{:02x}", static_cast<std::uint8_t>(byte));
+  return spelling;
+}
+
+/// Returns the key in a header. Nothing tells whether the package has sent it, so its encoding is always undone, also
+/// where the application's key looks like one.
+std::string key_in(std::string_view header) {
+  std::string key(without_enclosure(trimmed(header), '"', '"'));
+  while (key.contains('%') && key.size() <= 3 * idempotency_key_bytes_max) {
+    const auto decoded = decode_percent(key);
+    if (!decoded || package_spelling(*decoded) != key) break;
+    const std::string_view inner = without_enclosure(trimmed(*decoded), '"', '"');
+    if (inner.empty()) return *decoded;
+    key = inner;
+  }
+  return key;
 }
 
 /// Returns the digits of a UUID or ULID in lower case, and nothing for any other id, which clients may reuse.
@@ -50,12 +74,16 @@ Result<> read_idempotency_key(const Request& request, const Endpoint& endpoint, 
                 fmt::format("{} cannot honour an Idempotency-Key, so nothing was done: omit the header, and check the "
                             "result before you repeat the request",
                             endpoint.route->path));
-  const std::string_view key = without_enclosure(trimmed(request.field("idempotency-key")), '"', '"');
+  const std::string_view header = without_enclosure(trimmed(request.field("idempotency-key")), '"', '"');
+  const std::string key = key_in(request.field("idempotency-key"));
   if (key.empty() || key.size() > idempotency_key_bytes_max)
     return fail(ErrorCode::invalid,
                 fmt::format("an Idempotency-Key has 1 to {} bytes, not {}: send a new UUID with each write",
                             idempotency_key_bytes_max, key.size()));
-  operation.idempotency_key = {.hash = hash64(key), .window = settings.idempotency_window};
+  const std::string spelling = package_spelling(key);
+  operation.idempotency_key = {.hash = hash64(spelling),
+                               .window = settings.idempotency_window,
+                               .literal_hash = header == spelling ? 0 : hash64(header)};
   return {};
 }
 
