@@ -48,7 +48,7 @@ class Access(redis_harness.RedisTest):
 
     def test_stale_after_ends_the_service_of_a_lone_node_and_probes_keep_their_connection(self):
         node, *others = self.cluster()
-        shop = self.add_user(node, "shop", "--write-all")
+        shop = self.add_user(node, "shop", "--write-all", "--role", "monitor")
         probe = self.enterContext(contextlib.closing(connect_http(node, shop)))
         self.assertEqual(fetch(probe, "/healthz")[0], 200)
         silent = self.enterContext(secured.TlsClient(node.client, shop.tls))
@@ -59,6 +59,8 @@ class Access(redis_harness.RedisTest):
         harness.wait_until(lambda: self.status(node)["users_age_ms"] > 5000)
         self.assertIn("NOT_READY", refusal(node, shop))
         self.assertIn("NOT_READY", self.kvcli(node, "get", "k", login=shop, code=None).stderr)
+        self.assertNotIn("cluster init", self.kvcli(node, "status", login=shop, code=None).stderr)
+        self.assertIn("starling_partitions_short", fetch(probe, "/metrics", shop.token)[1])
         with starling.Client(node.address, login=shop.path, timeout=3) as client:
             self.assertRaisesRegex(starling.Refused, "NOT_READY", client.get, "k")
         self.assertIn(b"no login within", silent.receive()[2])

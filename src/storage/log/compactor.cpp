@@ -6,6 +6,7 @@
 
 #include "base/byte_stream.hpp"
 #include "base/ensure.hpp"
+#include "storage/disk_work.hpp"
 
 namespace starling::storage::log {
 
@@ -74,6 +75,7 @@ Result<bool> Compactor::compact(std::uint64_t bytes, bool may_defer) {
     auto gone = store_.sync();
     if (gone) gone = log.remove_before(segment + 1);
     if (!gone) return std::unexpected(std::move(gone.error()));
+    ++disk_work.compacted_segments;
   }
   return true;
 }
@@ -121,11 +123,14 @@ Result<> Compactor::move(const Log::FrameAt& frame, std::uint32_t segment, std::
     const Run run = take_run(rest);
     std::array<Place, Run::size_max> newest;
     store_.index(run.entries.front().table).find_all({run.ids.data(), run.size}, newest);
+    std::uint64_t copied = 0;
     for (std::size_t i = 0; i < run.size; offset += run.bytes[i++]) {
       // On replay the last entry of a key wins. Copying any but the indexed entry would undo a later write.
       if (newest[i].segment != segment || newest[i].offset != offset) continue;
       if (auto written = store_.write(run.entries[i]); !written) return written;
+      copied += run.bytes[i];
     }
+    disk_work.compacted_bytes += copied;
   }
   return {};
 }

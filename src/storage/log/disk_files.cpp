@@ -20,6 +20,7 @@
 
 #include "storage/deleted_file.hpp"
 #include "storage/descriptor.hpp"
+#include "storage/disk_work.hpp"
 
 namespace starling::storage::log {
 
@@ -140,6 +141,7 @@ class DiskFile final : public File {
     const auto began = std::chrono::steady_clock::now();
     if (fdatasync(file_.number()) != 0) return lost(path_, errno);
     const auto took = std::chrono::steady_clock::now() - began + std::chrono::microseconds(1);
+    disk_work.add_sync(took);
     // A quick sync of a few bytes shows only that the disk is at least so fast.
     const auto at_this_rate = static_cast<std::uint64_t>(bytes * (quick_sync / took));
     if (took > quick_sync || at_this_rate > quick_bytes_) quick_bytes_ = at_this_rate;

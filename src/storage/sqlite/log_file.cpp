@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "storage/disk_work.hpp"
 #include "storage/sqlite/wal_frames.hpp"
 
 namespace starling::storage {
@@ -38,7 +39,12 @@ constexpr sqlite3_io_methods log_methods() {
     return LogFile::of(file).write(data, size, at);
   };
   methods.xTruncate = AfterHandingOn<&sqlite3_io_methods::xTruncate>::call;
-  methods.xSync = AfterHandingOn<&sqlite3_io_methods::xSync>::call;
+  methods.xSync = [](sqlite3_file* file, int flags) {
+    const auto began = std::chrono::steady_clock::now();
+    const int code = AfterHandingOn<&sqlite3_io_methods::xSync>::call(file, flags);
+    disk_work.add_sync(std::chrono::steady_clock::now() - began);
+    return code;
+  };
   methods.xFileSize = AfterHandingOn<&sqlite3_io_methods::xFileSize>::call;
   return methods;
 }

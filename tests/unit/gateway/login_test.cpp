@@ -156,7 +156,7 @@ TEST_CASE("each token expires by itself, which closes its connections and names 
             .contains("siblings"));
 }
 
-TEST_CASE("with an outdated list of users, every method refuses them and serves the cluster key") {
+TEST_CASE("with an outdated list of users, every method but the metrics refuses them and serves the cluster key") {
   SampleStore prepared;
   prepared.secure();
   prepared.text_user = "admin";
@@ -169,7 +169,8 @@ TEST_CASE("with an outdated list of users, every method refuses them and serves 
       return store.requests == prepared.requests &&
              (output.contains("outdated list") || output.starts_with("HTTP/1.1 503"));
     };
-    CHECK(is_refused("stl_admin") == (sample.method->permission != Permission::none));
+    const bool is_served = sample.method->permission == Permission::none || sample.method->name == "node.metrics";
+    CHECK(is_refused("stl_admin") == !is_served);
     if (sample.via != Caller::Via::text) CHECK_FALSE(is_refused("stl_key"));
   }
 }

@@ -23,8 +23,7 @@ std::string_view advice(const api::Error& error) {
              "'systemctl status kvnode' checks an installed one. If it listens at another address, pass\n"
              "--node HOST:PORT or set $STARLING_NODE (its client port, 4701 by default).";
     case Code::not_ready:
-      return "If the node is starting, wait a moment. If its cluster has not been created yet, run\n"
-             "kvcli cluster init HOST:PEER_PORT ... with the peer addresses of all initial members.";
+      return "If the node is starting, wait a moment. Otherwise check that the other nodes run, and can reach it.";
     case Code::unavailable:
       return "Nothing was changed. 'kvcli status' tells which nodes are missing. Plain keys work with fewer replicas, "
              "given -r one or -w one.";

@@ -69,6 +69,8 @@ class MetricsCodec final : public Codec {
   }
 
   Response encode(const Call&, Outcome&&) override {
+    metrics_.push_back(port::gauge("starling_build_info", "Always 1, with the node's release as a label.", 1));
+    metrics_.back().samples.front().labels = {{"version", STARLING_VERSION}};
     return {200, "text/plain; version=0.0.4; charset=utf-8", in_text(metrics_)};
   }
 
