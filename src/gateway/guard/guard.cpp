@@ -140,7 +140,8 @@ Result<> Guard::login_verdict() {
 }
 
 Result<> Guard::verify_login(std::string_view method) {
-  if (auto current = check_list_age(); !current) return current;
+  // Monitoring has to see a lost majority, which is also what keeps the list from being confirmed.
+  if (auto current = method == "node.metrics" ? Result<>() : check_list_age(); !current) return current;
   if (auto verdict = login_verdict(); !verdict) {
     if (lacks_tls() && token_ && account() != nullptr) audit(AuditEvent::Kind::token_exposed, {});
     const bool has_tried = token_ || !remote_.certified_user.empty();
@@ -254,6 +255,11 @@ bool Guard::may_read(std::optional<BytesView> bucket) {
 
 bool Guard::may_write(BytesView bucket) {
   return login_verdict() && (account_ == nullptr || allows(*account_, Permission::write, bucket));
+}
+
+std::shared_ptr<const std::vector<Bytes>> Guard::writable_buckets() {
+  if (account() == nullptr || allows(*account_, Permission::write, std::nullopt)) return nullptr;
+  return std::make_shared<const std::vector<Bytes>>(std::from_range, account_->write);
 }
 
 bool Guard::may_monitor() {

@@ -48,6 +48,8 @@ class Guard {
   /// Returns whether the caller may read a bucket, or without one every bucket.
   bool may_read(std::optional<BytesView> bucket);
   bool may_write(BytesView bucket);
+  /// Returns null if the caller may write every bucket.
+  std::shared_ptr<const std::vector<Bytes>> writable_buckets();
   bool may_monitor();
   void audit(AuditEvent::Kind kind, std::string_view method, std::string_view subject = {},
              std::optional<ErrorCode> error = {}, std::string_view prefix = {}) const;

@@ -77,7 +77,7 @@ class ResultPacker {
   }
   void operator()(const port::AtomicReply& reply) { pack_atomic(packer_, call_, reply); }
 
-  void operator()(const port::InfoReply& reply) { pack_info(packer_, reply, call_.options); }
+  void operator()(const port::InfoReply& reply) { pack_info(packer_, reply, call_); }
   void operator()(const port::MembersReply& reply) { pack_members(packer_, reply); }
   void operator()(const port::RingReply& reply) { pack_ring(packer_, reply); }
   void operator()(const port::StatusReply& reply) { pack_status(packer_, reply); }

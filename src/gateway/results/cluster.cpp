@@ -150,8 +150,10 @@ void pack_hello(wire::Packer& packer, const port::InfoReply& info, std::string_v
   pack_as(packer, results::Hello(), HelloView{info, user});
 }
 
-void pack_info(wire::Packer& packer, const port::InfoReply& info, const Options& defaults) {
-  pack_as(packer, results::NodeInfo(), InfoView{info, defaults});
+void pack_info(wire::Packer& packer, const port::InfoReply& info, const Call& call) {
+  InfoView view{info, call.options};
+  if (call.writable_buckets) view.writable_buckets = *call.writable_buckets;
+  pack_as(packer, results::NodeInfo(), view);
 }
 
 void pack_members(wire::Packer& packer, const port::MembersReply& reply) {

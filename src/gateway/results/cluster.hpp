@@ -10,7 +10,7 @@ namespace starling::gateway {
 
 void pack_hello(wire::Packer& packer, const port::InfoReply& info, std::string_view user);
 /// `defaults` has the node's own `r` and `w`.
-void pack_info(wire::Packer& packer, const port::InfoReply& info, const Options& defaults);
+void pack_info(wire::Packer& packer, const port::InfoReply& info, const Call& call);
 void pack_members(wire::Packer& packer, const port::MembersReply& reply);
 void pack_ring(wire::Packer& packer, const port::RingReply& reply);
 void pack_status(wire::Packer& packer, const port::StatusReply& reply);

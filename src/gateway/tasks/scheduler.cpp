@@ -41,7 +41,10 @@ void Scheduler::refuse(const Operation& operation, std::uint64_t tag, const Erro
 void Scheduler::answer(const Call& call, Outcome&& outcome) {
   audit_result(guard_, call, outcome);
   conceal(gateway_, guard_, *call.method, outcome);
-  receiver_.on_result(call, std::move(outcome));
+  if (!std::holds_alternative<port::InfoReply>(outcome)) return receiver_.on_result(call, std::move(outcome));
+  Call with_grants = call;
+  with_grants.writable_buckets = guard_.writable_buckets();
+  receiver_.on_result(with_grants, std::move(outcome));
 }
 
 void Scheduler::write(BytesView bytes, bool last) {

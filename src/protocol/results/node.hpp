@@ -38,6 +38,8 @@ struct NodeInfo : Map {
     FIELD("w", Level, unless_empty, "0.5.0", from.defaults.w, to.w, "Its `quorum.write`");
     FIELD("version_lead_ms", Duration, unless_empty, "0.6.0", from.info.version_lead_ms, to.version_lead,
           "How far the versions of atomic keys are ahead of the clock, as after a failover");
+    FIELD("writable_buckets", Array<Bytes>, if_set, "0.7.0", from.writable_buckets, unused,
+          "The buckets that the caller may write. Absent if it may write all");
   }
 };
 
