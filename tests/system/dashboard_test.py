@@ -43,7 +43,8 @@ class Dashboard(unittest.TestCase):
     def test_panels_draw_the_thresholds_of_their_alerts(self):
         lines = {alert: thresholds["steps"][-1]["value"] for alert in RULES for graph in graphs_of(alert)
                  if (thresholds := graph["fieldConfig"]["defaults"].get("thresholds"))}
-        self.assertEqual(RULES.keys() - lines.keys(), {"StarlingRingsDiffer", "StarlingNoBackup"})  # have no constant
+        self.assertEqual(RULES.keys() - lines.keys(), {  # have no constant
+            "StarlingRingsDiffer", "StarlingNoBackup", "StarlingClusterGone", "StarlingNoTargets"})
         for alert, value in {"NodeDown": 0, "IndexNearlyFull": 0.8, "TokenExpires": 14 * 24 * 3600}.items():
             self.assertEqual(lines["Starling" + alert], value)
 

@@ -4,26 +4,15 @@ import json
 import pathlib
 import re
 import subprocess
-import tempfile
-import unittest
 import urllib.parse
 import urllib.request
 
 import harness
 from dashboard_test import GRAPHS, query
+from prometheus import program
 
 TOP = pathlib.Path(__file__).resolve().parent.parent.parent
 MONITORING = TOP / "configs/monitoring"
-
-
-def unpack_prometheus(into):
-    """From Debian's package, which would start a service if it were installed."""
-    fetched = subprocess.run(["apt-get", "download", "-q", "prometheus"], cwd=into, capture_output=True, text=True)
-    if fetched.returncode != 0:
-        raise unittest.SkipTest(f"Debian's package of Prometheus cannot be fetched: {fetched.stderr}")
-    package = next(pathlib.Path(into).glob("prometheus_*.deb"))
-    subprocess.run(["dpkg-deb", "-x", package, into], check=True)
-    return pathlib.Path(into) / "usr/bin"
 
 
 def fetch(url):
@@ -37,12 +26,6 @@ def expression(graph, nodes):
 
 
 class MetricsTest(harness.SystemTest):
-    @classmethod
-    def setUpClass(cls):
-        cls.packages = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(cls.packages.cleanup)
-        cls.programs = unpack_prometheus(cls.packages.name)
-
     def cluster_with_http(self):
         nodes = [self.node(f"node{i}", cluster__init="false", listen__http=f"127.0.0.1:{next(harness.PORTS)}").start()
                  for i in (1, 2, 3)]
@@ -50,7 +33,7 @@ class MetricsTest(harness.SystemTest):
         return nodes
 
     def promtool(self, *words, **more):
-        done = subprocess.run([self.programs / "promtool", *words], capture_output=True, text=True, **more)
+        done = subprocess.run([program("promtool"), *words], capture_output=True, text=True, **more)
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
 
     def prometheus(self, nodes):
@@ -64,7 +47,7 @@ class MetricsTest(harness.SystemTest):
             "scrape_configs": [{"job_name": "starling", "static_configs": [
                 {"targets": [node.settings["listen.http"] for node in nodes]}]}]}))
         process = subprocess.Popen(
-            [self.programs / "prometheus", "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{port}",
+            [program("prometheus"), "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{port}",
              "--storage.tsdb.path=series"], cwd=self.root, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)

@@ -17,13 +17,16 @@ DATASOURCE = {"type": "prometheus", "uid": "${source}"}
 JOB = 'job="starling"'
 SITE = 'site=~"$site"'
 METRIC = re.compile(r"\b(up|(?:starling|process)_\w+)\b(?:\{(.*?)\})?")
+# Prometheus's default. Without it as a query's minimum step, Grafana assumes 15 s, and a rate's window has one sample.
+SCRAPE_INTERVAL = "1m"
 GRID_WIDTH, PANEL_HEIGHT, COLUMNS = 24, 8, 3
 
 
 def read_rules() -> dict[str, Fields]:
     """Returns the fields and annotations of each alert, by its name."""
     rules = {}
-    for rule in (MONITORING / "alerts.yml").read_text().split("- alert: ")[1:]:
+    text = re.sub(r"(?m)^ *#.*\n", "", (MONITORING / "alerts.yml").read_text())
+    for rule in text.split("- alert: ")[1:]:
         name, *parts = re.split(r"\n +(\w+):(?: \|)?", rule)
         rules[name] = {key: " ".join(value.split()).strip('"') for key, value in zip(parts[::2], parts[1::2])}
     return rules
@@ -39,7 +42,8 @@ def describe(name: str, rule: Fields) -> str:
     """Returns Markdown that says when the alert fires, and what to do then."""
     duration = f" for {rule['for']}" if "for" in rule else ""
     remedy = re.sub(r"{{ \$labels\.(\w+) }}", r"the \1", rule["description"])
-    return f"**{name}** fires when `{rule['expr']}` holds{duration}.\n\n{remedy} See {rule['runbook']}."
+    condition = f"**{name}** ({rule['severity']}) fires when `{rule['expr']}` holds{duration}."
+    return f"{condition}\n\n{remedy} See {rule['runbook']}."
 
 
 def for_selected_nodes(metric: re.Match[str]) -> str:
@@ -58,7 +62,7 @@ def graph(title: str, panel: Fields, rules: dict[str, Fields]) -> Json:
         style |= {"axisSoftMax": 1, "lineInterpolation": "stepAfter"}
     if "empty" in panel:
         field["noValue"] = panel["empty"]
-    if alert := panel.get("alert"):
+    for alert in panel.get("alert", "").split():
         description += "\n\n" + describe(alert, rules[alert])
         if (limit := threshold(rules[alert])) is not None:
             steps = [{"color": "transparent", "value": None}, {"color": "red", "value": limit}]
@@ -66,6 +70,8 @@ def graph(title: str, panel: Fields, rules: dict[str, Fields]) -> Json:
             style |= {"thresholdsStyle": {"mode": "dashed"}, "axisSoftMax": 1.25 * limit or 1}  # keeps the line in view
     target = {"refId": "A", "expr": METRIC.sub(for_selected_nodes, panel["query"]),
               "legendFormat": panel.get("legend", "{{instance}}")}
+    if "$__rate_interval" in panel["query"]:
+        target["interval"] = SCRAPE_INTERVAL
     return {"type": "timeseries", "title": title, "description": description, "datasource": DATASOURCE,
             "targets": [target], "fieldConfig": {"defaults": field, "overrides": []},
             "options": {"tooltip": {"mode": "multi", "sort": "desc"}}}
