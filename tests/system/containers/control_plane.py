@@ -38,7 +38,7 @@ def self_signed(certificate: pathlib.Path, key: pathlib.Path, subject: str, *nam
 class ControlPlane:
     """Its programs end with the process namespace."""
 
-    def __init__(self, root: pathlib.Path) -> None:
+    def __init__(self, root: pathlib.Path, feature_gates: str) -> None:
         assert sandbox.is_isolated(), "the control plane listens on fixed ports of every address"
         root.mkdir()
         self.root, self.token = root, secrets.token_hex()
@@ -65,11 +65,11 @@ class ControlPlane:
                     service_account_issuer="test", service_account_key_file=certificate,
                     service_account_signing_key_file=key,
                     enable_admission_plugins="PodNodeSelector", disable_admission_plugins="TaintNodesByCondition",
-                    enable_priority_and_fairness="false")
+                    enable_priority_and_fairness="false", feature_gates=feature_gates)
         harness.wait_until(self._is_ready, "the API server is ready", tolerate=OSError)
         client = {"kubeconfig": config, "leader_elect": "false", "secure_port": 0, "kube_api_qps": 200}
         self._start("kube-controller-manager", **client, controllers=",".join(CONTROLLERS), root_ca_file=certificate,
-                    pvclaimbinder_sync_period="2s")
+                    pvclaimbinder_sync_period="2s", feature_gates=feature_gates)
         self._start("kube-scheduler", **client)
 
     def _start(self, name: str, **flags: object) -> None:

@@ -142,12 +142,12 @@ def run_one(name: str) -> bool:
     return result.wasSuccessful()
 
 
-def main() -> None:
+def main(feature_gates: str = "") -> None:
     """Runs the program again in new namespaces. All processes end with them, and so do the files, which are in /run."""
     if not sandbox.is_isolated():
         os.environ["PATH"] = f"{control_plane.INSTALLED}:{os.environ['PATH']}"
         network.require_all(*(f"hash {name}" for name in control_plane.PROGRAMS), *container.NEEDS)
         os.execvp(sandbox.NAMESPACES[0], [*sandbox.NAMESPACES, sys.executable, *sys.argv])
     execute("sh", "-ec", network.BRIDGE)
-    ChartTest.api = control_plane.ControlPlane(pathlib.Path("/run/kubernetes"))
+    ChartTest.api = control_plane.ControlPlane(pathlib.Path("/run/kubernetes"), feature_gates)
     network.run_side_by_side(run_one)

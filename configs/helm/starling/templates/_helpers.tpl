@@ -9,6 +9,14 @@ has its default in the templates as well.
 {{- end }}
 
 {{/*
+Tests for the releases of Kubernetes that count an unready pod against maxUnavailable even if it is the one to replace:
+https://github.com/kubernetes/kubernetes/issues/137409
+*/}}
+{{- define "starling.keepsUnreadyPods" -}}
+{{ if semverCompare ">=1.35.0-0 <1.35.4-0" .Capabilities.KubeVersion.Version }}true{{ end }}
+{{- end }}
+
+{{/*
 The name of the StatefulSet, with which all other names begin. A subchart leaves the release's name to its parent,
 unless it already has nodes or volumes of that name, as 0.5.0 created them.
 */}}

@@ -16,6 +16,10 @@ spec:
   serviceName: {{ .Name }}-peers
   # Lets an update replace the pod while it is unready.
   podManagementPolicy: Parallel
+  {{- /* Releases without this field would drop it, which Argo CD reports as a difference. */}}
+  {{- if include "starling.keepsUnreadyPods" . }}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {maxUnavailable: 2}}
+  {{- end }}
   selector:
     matchLabels: {{ include "starling.selector" (list . "reconciler") }}
   template:
