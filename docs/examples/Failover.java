@@ -9,6 +9,8 @@ import java.net.*;
 import java.net.http.*;
 import java.security.*;
 import java.security.cert.CertificateFactory;
+import java.time.*;
+import java.time.format.*;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,7 +39,7 @@ public final class Failover {
   private final HttpClient http;
   private final AtomicInteger current = new AtomicInteger(); // the index of the node to try first
 
-  /** Takes at least one URL. The token and the name of the CA's PEM file may be null. */
+  /** Takes at least one URL, which may have a path. The token and the name of the CA's PEM file may be null. */
   public Failover(List<URI> nodes, String bucket, String token, String caFile)
       throws IOException, GeneralSecurityException {
     nodes.forEach(HttpRequest::newBuilder); // rejects a bad URL now, and not in the middle of a write
@@ -50,7 +52,15 @@ public final class Failover {
 
   /** Adds to an atomic counter, and returns the sum. */
   public long add(String key, long amount) throws IOException {
-    var response = request("POST", path("/v2/atomic/", key) + "&add=" + amount, Map.of(), new byte[0]);
+    return add(key, amount, null);
+  }
+
+  /** Adds once for all calls with the same id, from any program. Null stands for a new id. */
+  public long add(String key, long amount, String id) throws IOException {
+    // HttpClient would send any other character as "?", and so merge different ids.
+    if (id != null && !id.matches("[ -~]+")) throw new IllegalArgumentException("the id must be printable ASCII");
+    Map<String, String> headers = id == null ? Map.of() : Map.of("Idempotency-Key", id);
+    var response = request("POST", path("/v2/atomic/", key) + "&add=" + amount, headers, new byte[0]);
     var sum = SUM.matcher(new String(response.body(), UTF_8));
     if (!sum.find()) throw new InDoubtException("the answer has no sum");
     return Long.parseLong(sum.group(1));
@@ -64,7 +74,9 @@ public final class Failover {
     var read = request("GET", path("/v1/kv/", key), Map.of("Accept", "multipart/mixed"), new byte[0]);
     var context = read.headers().firstValue("Starling-Context").orElseThrow();
     var merged = merge.apply(values(read));
-    request("PUT", path("/v2/kv/", key), Map.of("Starling-Context", context), merged);
+    var written = request("PUT", path("/v2/kv/", key), Map.of("Starling-Context", context), merged);
+    var answer = new String(written.body(), UTF_8);
+    if (!answer.contains("\"siblings\":")) throw new InDoubtException("the answer is not a node's");
     return merged;
   }
 
@@ -84,16 +96,17 @@ public final class Failover {
       for (long backoff = 50; ; backoff = Math.min(2 * backoff, 1000)) {
         int node = current.get();
         long pause = ThreadLocalRandom.current().nextLong(backoff); // so that clients do not return together
-        request.uri(nodes.get(node).resolve(path));
+        request.uri(URI.create(nodes.get(node).toString().replaceFirst("/$", "") + path));
         var attempt = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         try {
           var response = attempt.get(ATTEMPT_MS, TimeUnit.MILLISECONDS); // a request's own timeout omits the body
           int status = response.statusCode();
-          if (status == 200 || isRead && response.headers().firstValue("Starling-Context").isPresent()) return response;
-          failure = status + ": " + new String(response.body(), UTF_8);
-          if (status < 500) break;
-          var seconds = response.headers().firstValue("Retry-After").orElse("");
-          if (seconds.matches("\\d{1,9}")) pause += 1000 * Long.parseLong(seconds);
+          if (isRead ? response.headers().firstValue("Starling-Context").isPresent() : status == 200) return response;
+          var redirect = response.headers().firstValue("Location").map(url -> "redirects are not followed: use " + url);
+          failure = status + ": " + redirect.orElse(new String(response.body(), UTF_8));
+          inDoubt |= !isRead && status < 400;
+          if (status < 500 && status != 429) break;
+          pause += response.headers().firstValue("Retry-After").map(Failover::retryAfterMs).orElse(0L);
         } catch (ExecutionException | TimeoutException e) {
           failure = nodes.get(node) + ": " + Objects.requireNonNullElse(e.getCause(), e);
         } finally {
@@ -110,6 +123,17 @@ public final class Failover {
       inDoubt = !isRead;
     }
     throw inDoubt ? new InDoubtException(failure) : new IOException(failure);
+  }
+
+  /** Returns the pause that a Retry-After header asks for, in seconds or as a date. */
+  private static long retryAfterMs(String header) {
+    if (header.matches("\\d{1,9}")) return 1000 * Long.parseLong(header);
+    try {
+      var date = DateTimeFormatter.RFC_1123_DATE_TIME.parse(header, Instant::from);
+      return Math.max(Duration.between(Instant.now(), date).toMillis(), 0);
+    } catch (DateTimeParseException e) {
+      return 0;
+    }
   }
 
   /** Escapes the key and the bucket. URLEncoder writes a space as "+", which in a path would be a plus. */
@@ -157,7 +181,7 @@ public final class Failover {
       if (args.length < 2) throw new IllegalArgumentException("usage: java Failover.java CUSTOMER URL...");
       var nodes = Arrays.stream(args).skip(1).map(URI::create).toList();
       var shop = new Failover(nodes, "shop", System.getenv("STARLING_TOKEN"), System.getenv("SSL_CERT_FILE"));
-      System.out.println("orders: " + shop.add("orders/" + args[0], 1));
+      System.out.println("orders: " + shop.add("orders/" + args[0], 1, System.getenv("ORDER_ID")));
       System.out.println("wishes: " + new String(shop.update("wishes/" + args[0], Failover::withTea), UTF_8));
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       System.err.println(e.getMessage());

@@ -26,12 +26,17 @@ const (
 	retryPeriod    = 15 * time.Second // no attempt starts later than this
 )
 
+// The header's name is in lower case, or net/http would resend writes without telling us.
+const idempotencyKey = "idempotency-key"
+
 // ErrInDoubt marks a write that may have been applied, or may still be. After any other error, nothing was written.
 var ErrInDoubt = errors.New("in doubt")
 
+var errRedirect = errors.New("redirects are not followed")
+
 // Client reads and writes the keys of one bucket. It is safe for concurrent use.
 type Client struct {
-	Nodes         []string     // at least one URL
+	Nodes         []string     // at least one URL, which may have a path
 	Bucket, Token string       // both may be empty
 	HTTP          http.Client  // its Transport can name a CA
 	current       atomic.Int32 // the index of the node to try first
@@ -39,10 +44,16 @@ type Client struct {
 
 // Add adds to an atomic counter, and returns the sum.
 func (c *Client) Add(ctx context.Context, key string, amount int64) (int64, error) {
+	return c.AddOnce(ctx, key, amount, "")
+}
+
+// AddOnce is like Add, but all calls with the same id count once, from any program. An empty id stands for a new one.
+func (c *Client) AddOnce(ctx context.Context, key string, amount int64, id string) (int64, error) {
 	var sum struct {
 		Value int64 `json:"value,string"`
 	}
-	err := c.request(ctx, "POST", fmt.Sprintf("%s&add=%d", c.path("atomic", key), amount), http.Header{}, nil, &sum)
+	header := http.Header{idempotencyKey: {id}}
+	err := c.request(ctx, "POST", fmt.Sprintf("%s&add=%d", c.path("atomic", key), amount), header, nil, &sum)
 	return sum.Value, err
 }
 
@@ -82,8 +93,9 @@ func (c *Client) request(ctx context.Context, method, path string, header http.H
 	if _, err := rand.Read(id[:]); err != nil {
 		return err
 	}
-	// All attempts have the same id. The name is in lower case, or net/http would resend writes without telling us.
-	header["idempotency-key"] = []string{fmt.Sprintf("%x", id)}
+	if given := header[idempotencyKey]; len(given) == 0 || given[0] == "" {
+		header[idempotencyKey] = []string{fmt.Sprintf("%x", id)} // the same in all attempts
+	}
 	if c.Token != "" {
 		header.Set("Authorization", "Bearer "+c.Token)
 	}
@@ -91,8 +103,10 @@ func (c *Client) request(ctx context.Context, method, path string, header http.H
 	for backoff := 50 * time.Millisecond; ; backoff += 50 * time.Millisecond {
 		node := c.current.Load()
 		retry, pause, err := c.attempt(ctx, method, strings.TrimSuffix(c.Nodes[node], "/")+path, header, body, result)
-		if retry {
+		if retry || errors.Is(err, errRedirect) {
 			inDoubt = method != "GET" // a later refusal says nothing about this attempt
+		}
+		if retry {
 			c.current.CompareAndSwap(node, (node+1)%int32(len(c.Nodes)))
 			pause += backoff + backoff*time.Duration(id[0])/256 // random, so that clients do not return together
 		}
@@ -121,21 +135,34 @@ func (c *Client) attempt(ctx context.Context, method, target string, header http
 		return false, 0, err
 	}
 	request.Header = header
-	response, err := c.HTTP.Do(request)
+	client := c.HTTP // by default it follows a redirect with a GET, whose success would pass for the write's
+	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	response, err := client.Do(request)
 	if err != nil {
 		return true, 0, err
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
-	if response.StatusCode != http.StatusOK {
-		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
-		err = fmt.Errorf("%s: %s", response.Status, answer)
-		return response.StatusCode >= 500, time.Duration(seconds) * time.Second, err
+	switch status := response.StatusCode; {
+	case status/100 == 3:
+		return false, 0, fmt.Errorf("%s: %w: use %s", response.Status, errRedirect, response.Header.Get("Location"))
+	case status != http.StatusOK:
+		retry = status >= 500 || status == http.StatusTooManyRequests
+		return retry, retryAfter(response.Header.Get("Retry-After")), fmt.Errorf("%s: %s", response.Status, answer)
 	}
 	if err == nil {
 		err = json.Unmarshal(answer, result)
 	}
 	return err != nil, 0, err
+}
+
+// retryAfter returns the pause that a Retry-After header asks for, in seconds or as a date.
+func retryAfter(header string) time.Duration {
+	if date, err := http.ParseTime(header); err == nil && date.After(time.Now()) {
+		return time.Until(date)
+	}
+	seconds, _ := strconv.ParseUint(header, 10, 32)
+	return time.Duration(seconds) * time.Second
 }
 
 // withTea returns the union of comma-separated lists and "tea".
@@ -159,7 +186,7 @@ func main() {
 	}
 	ctx, customer := context.Background(), os.Args[1]
 	shop := Client{Nodes: os.Args[2:], Bucket: "shop", Token: os.Getenv("STARLING_TOKEN")}
-	orders, err := shop.Add(ctx, "orders/"+customer, 1)
+	orders, err := shop.AddOnce(ctx, "orders/"+customer, 1, os.Getenv("ORDER_ID"))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -6,31 +6,51 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const nodes = process.argv.slice(2).map((url) => new URL(url));
+const nodes = process.argv.slice(2).map((url) => new URL(url).href.replace(/\/$/, "")); // each may have a path
 let current = 0; // the index of the node to try first
 
 /**
+ * Sends a request once. Returns the JSON of a success, or else a message and the pause that Retry-After asks for.
+ * @param {string} url
+ * @param {RequestInit} options
+ */
+async function attempt(url, options) {
+  try {
+    const signal = AbortSignal.timeout(3_000); // a node may take 2 s, and a frozen node never answers
+    // By default, fetch follows some redirects with a GET, whose success would pass for the write's.
+    const response = await fetch(url, { ...options, signal, redirect: "manual" });
+    const [status, text] = [response.status, await response.text()];
+    if (status === 200) return { status, json: JSON.parse(text) };
+    const location = response.headers.get("Location");
+    if (location) return { status, text: `${status}: redirects are not followed: use ${location}` };
+    const after = response.headers.get("Retry-After") ?? "0"; // seconds or a date
+    return { status, text, wait: /^\d+$/.test(after) ? 1000 * Number(after) : Date.parse(after) - Date.now() };
+  } catch (error) {
+    return { status: 503, text: `${/** @type {Error} */ (error).cause ?? error}` };
+  }
+}
+
+/**
  * Tries the nodes in turn, and returns the JSON of the first success. Throws an Error whose `inDoubt` says whether a
- * write may have been applied.
+ * write may have been applied. All writes with the same `id` are one write, from any program.
  * @param {string} method
  * @param {string} path
- * @param {{ body?: string, headers?: Record<string, string> }} options
+ * @param {{ body?: string, headers?: Record<string, string>, id?: string }} options
  */
-async function request(method, path, { body, headers } = {}) {
-  const options = { method, body, headers: { "Idempotency-Key": randomUUID(), ...headers } }; // for all attempts
+async function request(method, path, { body, headers, id = randomUUID() } = {}) {
+  const key = Buffer.from(id).toString("latin1"); // so that fetch sends it as UTF-8
+  const options = { method, body, headers: { "Idempotency-Key": key, ...headers } }; // for all attempts
   const deadline = performance.now() + 15_000;
   for (let failures = 0; ; failures++) {
     const node = current;
-    const signal = AbortSignal.timeout(3_000); // a node may take 2 s, and a frozen node never answers
-    const { status, text, wait } = await fetch(new URL(path, nodes[node]), { ...options, signal })
-      .then(async (got) => ({ status: got.status, text: await got.text(), wait: got.headers.get("Retry-After") }))
-      .catch((error) => ({ status: 503, text: `${error.cause ?? error}`, wait: null }));
-    if (status === 200) return JSON.parse(text);
+    const { status, json, text, wait } = await attempt(nodes[node] + path, options);
+    if (status === 200) return json;
 
-    const pause = 1000 * (Number(wait) || 0) + Math.random() * Math.min(50 * 2 ** failures, 1000);
-    if (status >= 500) current = (node + 1) % nodes.length;
-    if (status < 500 || performance.now() + pause > deadline) {
-      const inDoubt = method !== "GET" && (status >= 500 || failures > 0); // an earlier attempt may still arrive
+    const retry = status >= 500 || status === 429;
+    const pause = Math.max(wait || 0, 0) + Math.random() * Math.min(50 * 2 ** failures, 1000);
+    if (retry) current = (node + 1) % nodes.length;
+    if (!retry || performance.now() + pause > deadline) {
+      const inDoubt = method !== "GET" && (retry || status < 400 || failures > 0); // an attempt may still arrive
       throw Object.assign(new Error(inDoubt ? `in doubt: ${text}` : text), { status, inDoubt });
     }
     await sleep(pause);
@@ -54,7 +74,7 @@ async function addToList(key, item) {
 
 try {
   if (nodes.length === 0) throw new Error("usage: node failover.mjs http://HOST:4703 ...");
-  console.log("orders:", (await request("POST", "/v2/atomic/orders?add=1")).value);
+  console.log("orders:", (await request("POST", "/v2/atomic/orders?add=1", { id: process.env.ORDER_ID })).value);
   console.log("wishes:", await addToList("wishes", "tea"));
 } catch (error) {
   console.error(/** @type {Error} */ (error).message);

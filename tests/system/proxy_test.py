@@ -81,6 +81,14 @@ class Proxy(harness.SystemTest):
         self.assertEqual(ask(port, "GET", "/readyz", Host="other.example")[0], 200)
 
     @unittest.skipUnless(NGINX, "nginx is not installed")
+    def test_the_documented_path_prefix_keeps_keys_unchanged(self) -> None:
+        whole, start = (block.split("```")[0] for block in MANUAL.split("```nginx\n")[1:])
+        port = self.nginx(start + whole.split("\n", 2)[2])
+        for key in ("a%2F%2Fb", "a%2F..%2Fb", "a%20%3F%25%2B"):
+            self.assertEqual(ask(port, "PUT", f"/kv/v2/kv/{key}?bucket=shop", key.encode())[0], 200)
+            self.assertEqual(ask(self.http, "GET", f"/v2/raw/{key}?bucket=shop"), (200, key.encode()))
+
+    @unittest.skipUnless(NGINX, "nginx is not installed")
     def test_the_defaults_of_nginx(self) -> None:
         self.check_writes_and_uploads(self.nginx("location / { proxy_pass http://127.0.0.1:4703; }"))
 
