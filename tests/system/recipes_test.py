@@ -76,6 +76,8 @@ class Recipes(harness.SystemTest):
             if "https://" in command:
                 continue  # see SecuredRecipes
             tried += 1
+            if command.endswith("# resume"):
+                os.truncate(self.root / "copy.mp4", 1_000_000)
             with self.subTest(command):
                 lines = iter(self.shell(written.as_typed(command)))
                 for answer in expected or ():
@@ -89,7 +91,11 @@ class Recipes(harness.SystemTest):
         self.assertEqual((self.root / "copy.jpg").read_bytes(), (self.root / "photo.jpg").read_bytes())
 
     def test_http_reference(self):
+        self.node("n4", cluster__seeds=self.nodes[0].peer, cluster__join="manual").start()
+        self.wait_until(lambda: self.nodes[0].call("cluster.join", ["n4"], {"dry_run": True}),
+                        tolerate=harness.RpcError)
         self.try_all("reference/http.md")
+        self.assertTrue((self.root / "copy.mp4").read_bytes() == (self.root / "film.mp4").read_bytes())
 
     @unittest.skipUnless(shutil.which("redis-cli"), "redis-cli is not installed")
     def test_redis(self):
