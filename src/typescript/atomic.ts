@@ -1,11 +1,11 @@
-import type { Request } from "./dispatch";
-import { Refused } from "./errors";
-import { inSession, withKey } from "./ids";
-import type { AllOptions, Options } from "./options";
-import { type Call, inlineBytes, type Scope } from "./scope";
-import { type Decoded, withValue } from "./values";
-import { backoff, sleep } from "./waiting";
-import { type AtomicEntry, type AtomicWritten, duration, keyOf, pathOf } from "./wire";
+import type { Request } from "./dispatch.js";
+import { Refused } from "./errors.js";
+import { inSession, withKey } from "./ids.js";
+import type { AllOptions, Options } from "./options.js";
+import { type Call, inlineBytes, type Scope } from "./scope.js";
+import { type Decoded, withValue } from "./values.js";
+import { backoff, sleep } from "./waiting.js";
+import { type AtomicEntry, type AtomicWritten, duration, keyOf, pathOf } from "./wire.js";
 
 /** An absent key has no value, and version 0. Only a key that expires has a `ttl`. */
 export type State<T> = { value: T | undefined; version: number; ttl?: number };

@@ -1,8 +1,8 @@
-import type { Request } from "./dispatch";
-import { BatchFailed, hasCode, InDoubt, OUTAGE, Refused, StarlingError } from "./errors";
-import { singleUseId } from "./ids";
-import { type Call, renewed, type Scope } from "./scope";
-import { type Batch, base64, bytesOf, errorOf } from "./wire";
+import type { Request } from "./dispatch.js";
+import { BatchFailed, hasCode, InDoubt, OUTAGE, Refused, StarlingError } from "./errors.js";
+import { singleUseId } from "./ids.js";
+import { type Call, renewed, type Scope } from "./scope.js";
+import { type Batch, base64, bytesOf, errorOf } from "./wire.js";
 
 export type Item = { key: string; value?: Uint8Array; context?: string };
 

@@ -1,14 +1,14 @@
-import { chunksOf, writeAll } from "./batch";
-import { Collection } from "./collection";
-import { Refused } from "./errors";
-import { type Feed, type FeedOptions, feed } from "./feed";
-import { inSession } from "./ids";
-import { Keys, PUT, type PutOptions, readQuery, type Written } from "./keys";
-import { type Download, downloadOf, type Source } from "./large";
-import { Claim, type Work } from "./lock";
-import type { Options } from "./options";
-import { type Call, renewed, Scope } from "./scope";
-import { type Batch, type Entry, keyOf } from "./wire";
+import { chunksOf, writeAll } from "./batch.js";
+import { Collection } from "./collection.js";
+import { Refused } from "./errors.js";
+import { type Feed, type FeedOptions, feed } from "./feed.js";
+import { inSession } from "./ids.js";
+import { Keys, PUT, type PutOptions, readQuery, type Written } from "./keys.js";
+import { type Download, downloadOf, type Source } from "./large.js";
+import { Claim, type Work } from "./lock.js";
+import type { Options } from "./options.js";
+import { type Call, renewed, Scope } from "./scope.js";
+import { type Batch, type Entry, keyOf } from "./wire.js";
 
 /** A namespace of keys, collections and locks. */
 export class Bucket<T = string> extends Keys<T> {

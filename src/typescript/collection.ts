@@ -1,13 +1,13 @@
-import type { Request } from "./dispatch";
-import { InDoubt, Refused } from "./errors";
-import { follow, type Progress } from "./follow";
-import { type Entry, Keys } from "./keys";
-import { Mirror } from "./mirror";
-import type { Options } from "./options";
-import { type Call, inlineBytes, renewed } from "./scope";
-import { withValue } from "./values";
-import type * as wire from "./wire";
-import { keyOf } from "./wire";
+import type { Request } from "./dispatch.js";
+import { InDoubt, Refused } from "./errors.js";
+import { follow, type Progress } from "./follow.js";
+import { type Entry, Keys } from "./keys.js";
+import { Mirror } from "./mirror.js";
+import type { Options } from "./options.js";
+import { type Call, inlineBytes, renewed } from "./scope.js";
+import { withValue } from "./values.js";
+import type * as wire from "./wire.js";
+import { keyOf } from "./wire.js";
 
 type Range = "prefix" | "start" | "end" | "r";
 type Changes = Progress & { items: wire.Entry[] };

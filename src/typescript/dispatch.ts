@@ -1,9 +1,9 @@
-import { aborted, hasCode, InDoubt, OUTAGE, Refused, STRAIN, StarlingError } from "./errors";
-import { Exchange, type Fetch, type Message } from "./http";
-import type { Affinity, Node, Nodes } from "./nodes";
-import type { Throttle } from "./throttle";
-import { atLimit, backoff, type Limit, type Semaphore, sleep } from "./waiting";
-import { type Batch, duration, type Query, withQuery } from "./wire";
+import { aborted, hasCode, InDoubt, OUTAGE, Refused, STRAIN, StarlingError } from "./errors.js";
+import { Exchange, type Fetch, type Message } from "./http.js";
+import type { Affinity, Node, Nodes } from "./nodes.js";
+import type { Throttle } from "./throttle.js";
+import { atLimit, backoff, type Limit, type Semaphore, sleep } from "./waiting.js";
+import { type Batch, duration, type Query, withQuery } from "./wire.js";
 
 /** An attempt that has failed, and is being repeated. */
 export type Retry = { method: string; url: string; error: StarlingError };

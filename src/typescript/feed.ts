@@ -1,12 +1,12 @@
 // Reads the change feed. docs/develop/feed.md is the guide.
-import { hasCode, Refused } from "./errors";
-import { type Ask, follow, type Progress } from "./follow";
-import { type Download, downloadOf } from "./large";
-import type { Affinity } from "./nodes";
-import type { Options } from "./options";
-import { type Call, inlineBytes, type Scope } from "./scope";
-import { type Decoded, withValue } from "./values";
-import { type FeedEntry, type FeedReply, keyOf, type Name } from "./wire";
+import { hasCode, Refused } from "./errors.js";
+import { type Ask, follow, type Progress } from "./follow.js";
+import { type Download, downloadOf } from "./large.js";
+import type { Affinity } from "./nodes.js";
+import type { Options } from "./options.js";
+import { type Call, inlineBytes, type Scope } from "./scope.js";
+import { type Decoded, withValue } from "./values.js";
+import { type FeedEntry, type FeedReply, keyOf, type Name } from "./wire.js";
 
 export const FEED = [
   "position",

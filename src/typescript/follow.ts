@@ -1,6 +1,6 @@
-import type { Request } from "./dispatch";
-import { aborted, hasCode } from "./errors";
-import { awaitRetry, type Call } from "./scope";
+import type { Request } from "./dispatch.js";
+import { aborted, hasCode } from "./errors.js";
+import { awaitRetry, type Call } from "./scope.js";
 
 /** The fields that the replies of a watch and of the feed share. */
 export type Progress = { position: string; more: boolean };

@@ -1,5 +1,5 @@
-import { InDoubt, Refused, type StarlingError } from "./errors";
-import { errorOf } from "./wire";
+import { InDoubt, Refused, type StarlingError } from "./errors.js";
+import { errorOf } from "./wire.js";
 
 export type Message = { method?: string; headers?: Record<string, string>; body?: Uint8Array };
 type Init = Message & { signal: AbortSignal; redirect: "manual" };

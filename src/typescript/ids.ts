@@ -1,7 +1,7 @@
 // Request ids, by which nodes recognise the attempts of one write (docs/reference/protocol.md#retries).
 import { randomBytes } from "node:crypto";
-import type { Request } from "./dispatch";
-import { percentEncoded } from "./wire";
+import type { Request } from "./dispatch.js";
+import { percentEncoded } from "./wire.js";
 
 /** Returns the write with the caller's idempotency key, if there is one, in place of an id. */
 export function withKey(write: Request, key: string | undefined): Request {

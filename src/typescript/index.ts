@@ -1,26 +1,27 @@
 // A client for the key-value store Starling. Its guide is docs/develop/typescript.md.
-import { Bucket } from "./bucket";
-import { type Codec, text } from "./codecs";
-import type { Retry } from "./dispatch";
-import { FEED, type Feed, type FeedOptions, feed } from "./feed";
-import { fetchWithLogin } from "./login";
-import { Nodes, urlOf } from "./nodes";
-import { checked, DEFAULTS, type Defaults } from "./options";
-import { type BucketOptions, Scope } from "./scope";
-import { Throttle } from "./throttle";
+import { Bucket } from "./bucket.js";
+import { type Codec, text } from "./codecs.js";
+import type { Retry } from "./dispatch.js";
+import { FEED, type Feed, type FeedOptions, feed } from "./feed.js";
+import { fetchWithLogin } from "./login.js";
+import { Nodes, urlOf } from "./nodes.js";
+import { checked, DEFAULTS, type Defaults } from "./options.js";
+import { type BucketOptions, Scope } from "./scope.js";
+import { Throttle } from "./throttle.js";
 
-export type { AtomicKeys, Outcome, State, Sum } from "./atomic";
-export { bytes, json, text } from "./codecs";
-export type { Collection, ItemChange, Page } from "./collection";
-export { BatchFailed, InDoubt, LockLost, Refused, StarlingError } from "./errors";
-export type { FeedBatch, FeedChange, RedisCollection } from "./feed";
-export type { Entry, Reading, Written } from "./keys";
-export type { Download } from "./large";
-export type { Lock } from "./lock";
-export type { Mirror } from "./mirror";
-export type { Level, Options } from "./options";
-export * as sortKey from "./sort-key";
-export type { Decoded } from "./values";
+export type { AtomicKeys, Outcome, State, Sum } from "./atomic.js";
+export { bytes, json, text } from "./codecs.js";
+export type { Collection, ItemChange, Page } from "./collection.js";
+export { BatchFailed, InDoubt, LockLost, Refused, StarlingError } from "./errors.js";
+export type { FeedBatch, FeedChange, RedisCollection } from "./feed.js";
+export * as default from "./index.js"; // for `import starling from "starling-kv"`
+export type { Entry, Reading, Written } from "./keys.js";
+export type { Download } from "./large.js";
+export type { Lock } from "./lock.js";
+export type { Mirror } from "./mirror.js";
+export type { Level, Options } from "./options.js";
+export * as sortKey from "./sort-key.js";
+export type { Decoded } from "./values.js";
 export type { Bucket, BucketOptions, Codec, Feed, FeedOptions, Retry };
 
 export interface ClientOptions extends Defaults {

@@ -1,15 +1,15 @@
-import { AtomicKeys, type Change } from "./atomic";
-import { writeAll } from "./batch";
-import type { Request } from "./dispatch";
-import { hasCode, Refused } from "./errors";
-import { singleUseId, withKey } from "./ids";
-import { download, type Source, upload } from "./large";
-import type { Options } from "./options";
-import type { Call, Scope } from "./scope";
-import type { Decoded } from "./values";
-import { backoff, sleep } from "./waiting";
-import type * as wire from "./wire";
-import { duration, pathOf } from "./wire";
+import { AtomicKeys, type Change } from "./atomic.js";
+import { writeAll } from "./batch.js";
+import type { Request } from "./dispatch.js";
+import { hasCode, Refused } from "./errors.js";
+import { singleUseId, withKey } from "./ids.js";
+import { download, type Source, upload } from "./large.js";
+import type { Options } from "./options.js";
+import type { Call, Scope } from "./scope.js";
+import type { Decoded } from "./values.js";
+import { backoff, sleep } from "./waiting.js";
+import type * as wire from "./wire.js";
+import { duration, pathOf } from "./wire.js";
 
 /** All values of a key. `ttl` is the time until all have expired, and only atomic items have a `version`. */
 export type Reading<T> = { values: T[]; context: string; ttl: number; version?: number };

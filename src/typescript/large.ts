@@ -1,8 +1,8 @@
 // Values travel in pieces. Each piece is a request with its own retries, so a transfer survives the loss of a node.
-import { Dispatch, type Request } from "./dispatch";
-import { InDoubt } from "./errors";
-import { type Call, inlineBytes, renewed, type Scope } from "./scope";
-import type { Content, Written } from "./wire";
+import { Dispatch, type Request } from "./dispatch.js";
+import { InDoubt } from "./errors.js";
+import { type Call, inlineBytes, renewed, type Scope } from "./scope.js";
+import type { Content, Written } from "./wire.js";
 
 /** Bytes or text, whole or in chunks, as from a stream of Node.js or of the web. */
 export type Source = string | Uint8Array | Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>;

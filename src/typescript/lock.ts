@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
-import { ifVersion } from "./atomic";
-import type { Request } from "./dispatch";
-import { hasCode, LockLost, OUTAGE, Refused } from "./errors";
-import { type Call, renewed, type Scope } from "./scope";
-import { atLimit, type Limit, sleep } from "./waiting";
-import { type AtomicEntry, type AtomicWritten, duration, pathOf } from "./wire";
+import { ifVersion } from "./atomic.js";
+import type { Request } from "./dispatch.js";
+import { hasCode, LockLost, OUTAGE, Refused } from "./errors.js";
+import { type Call, renewed, type Scope } from "./scope.js";
+import { atLimit, type Limit, sleep } from "./waiting.js";
+import { type AtomicEntry, type AtomicWritten, duration, pathOf } from "./wire.js";
 
 export interface Lock {
   /** The fencing token, which is higher than that of every earlier holder. */

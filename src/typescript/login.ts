@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { dirname, resolve } from "node:path";
 import { checkServerIdentity, createSecureContext } from "node:tls";
-import type { Fetch } from "./http";
+import type { Fetch } from "./http.js";
 
 const FIELD = /\b(token|ca|certificate|private_key)["']?\s*=\s*("""|'''|"|')(.*?)(?:\2|$)/gs;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----/gs;

@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { aborted } from "./errors";
-import type { Entry } from "./keys";
-import type { Call } from "./scope";
-import { binaryOf } from "./wire";
+import { aborted } from "./errors.js";
+import type { Entry } from "./keys.js";
+import type { Call } from "./scope.js";
+import { binaryOf } from "./wire.js";
 
 /** One reply of a watch. */
 type Changes<T> = { changes: (Entry<T> & { deleted: boolean })[]; position: string; more: boolean };

@@ -1,6 +1,6 @@
-import { hasCode } from "./errors";
-import { Exchange, type Fetch } from "./http";
-import type { Members } from "./wire";
+import { hasCode } from "./errors.js";
+import { Exchange, type Fetch } from "./http.js";
+import type { Members } from "./wire.js";
 
 /** An address that serves HTTP: a node, the nodes of a machine, or a proxy. */
 export class Node {

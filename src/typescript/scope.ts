@@ -1,9 +1,9 @@
-import type { Codec } from "./codecs";
-import { type Cluster, Dispatch, type Request } from "./dispatch";
-import { aborted, hasCode, OUTAGE, Refused } from "./errors";
-import { type AllOptions, checked, type Defaults } from "./options";
-import { type Limit, Semaphore, sleep } from "./waiting";
-import { type Bytes, keyOf, type Name, type Query } from "./wire";
+import type { Codec } from "./codecs.js";
+import { type Cluster, Dispatch, type Request } from "./dispatch.js";
+import { aborted, hasCode, OUTAGE, Refused } from "./errors.js";
+import { type AllOptions, checked, type Defaults } from "./options.js";
+import { type Limit, Semaphore, sleep } from "./waiting.js";
+import { type Bytes, keyOf, type Name, type Query } from "./wire.js";
 
 export interface BucketOptions<T> extends Defaults {
   codec?: Codec<T>;

@@ -1,6 +1,6 @@
 // Encodes numbers, times and tuples as keys whose bytes sort like the values. docs/reference/collections.md has the
 // format, which Python and C++ share. Within this file, a string has one character for each byte.
-import { binaryOf, keyOfBytes } from "./wire";
+import { binaryOf, keyOfBytes } from "./wire.js";
 
 /** A bigint is encoded as an integer, and a number always as a double. The last type is for a Temporal.Instant. */
 export type Part = bigint | number | string | Uint8Array | Date | { readonly epochNanoseconds: bigint };

@@ -1,4 +1,4 @@
-import { type Limit, Semaphore, sleep } from "./waiting";
+import { type Limit, Semaphore, sleep } from "./waiting.js";
 
 const WINDOW_MIN = 8;
 const WINDOW_MAX = 256;

@@ -1,6 +1,6 @@
 // The requests and replies of the routes under /v2 (docs/reference/http.md).
 import { isUtf8 } from "node:buffer";
-import { InDoubt, Refused, type StarlingError } from "./errors";
+import { InDoubt, Refused, type StarlingError } from "./errors.js";
 
 export type Name = string | { base64: string };
 export type Bytes = { text?: string; base64?: string; path?: string };

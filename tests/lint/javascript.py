@@ -30,7 +30,7 @@ def tsc(build: Path, files: list[str]) -> int:
     for folder, options in projects.items():
         own = [str(Path(name).resolve()) for name in files if name.startswith(folder)]
         files = [name for name in files if not name.startswith(folder)]
-        config.write_text(json.dumps({"extends": str(package / "tsconfig.json"), "files": own,
+        config.write_text(json.dumps({"extends": str(package / "tsconfig.json"), "files": own, "include": [],
                                       "compilerOptions": {**options, "rootDir": str(Path.cwd())}}))
         codes.append(run(build, "tsc", "--noEmit", "--project", config))
     return int(any(codes))
