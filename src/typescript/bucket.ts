@@ -4,10 +4,11 @@ import { Refused } from "./errors.js";
 import { type Feed, type FeedOptions, feed } from "./feed.js";
 import { inSession } from "./ids.js";
 import { Keys, PUT, type PutOptions, readQuery, type Written } from "./keys.js";
-import { type Download, downloadOf, type Source } from "./large.js";
+import { type Download, downloadOf } from "./large.js";
 import { Claim, type Work } from "./lock.js";
 import type { Options } from "./options.js";
 import { type Call, renewed, Scope } from "./scope.js";
+import type { Source } from "./source.js";
 import { type Batch, type Entry, keyOf } from "./wire.js";
 
 /** A namespace of keys, collections and locks. */
@@ -43,11 +44,8 @@ export class Bucket<T = string> extends Keys<T> {
   }
 
   /** Streams a value of any size into a key, without the codec. The value appears only when it is complete. */
-  async upload(key: string, source: Source | Blob, options: PutOptions = {}): Promise<Written> {
-    const chunks = source instanceof Blob ? source.stream() : (source as Source);
-    if (![Symbol.iterator, Symbol.asyncIterator].some((method) => method in Object(chunks)))
-      throw new TypeError("the source must be a string, a Uint8Array, a Blob or a stream");
-    return this.store(this.scope.call(options, ...PUT), key, chunks);
+  async upload(key: string, source: Source, options: PutOptions = {}): Promise<Written> {
+    return this.store(this.scope.call(options, ...PUT), key, source);
   }
 
   /** Returns a key's bytes as a stream, or undefined if the key is absent. */

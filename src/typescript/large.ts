@@ -2,10 +2,9 @@
 import { Dispatch, type Request } from "./dispatch.js";
 import { InDoubt } from "./errors.js";
 import { type Call, inlineBytes, renewed, type Scope } from "./scope.js";
+import { bytesOfSource, type Source } from "./source.js";
 import type { Content, Written } from "./wire.js";
 
-/** Bytes or text, whole or in chunks, as from a stream of Node.js or of the web. */
-export type Source = string | Uint8Array | Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>;
 /** `body` fetches the bytes as you iterate. */
 export type Download = { size: number; contentType?: string; body: AsyncIterable<Uint8Array> };
 type Upload = { key: string; source: Source; write: Request };
@@ -15,9 +14,10 @@ const PIECE = 1 << 20;
 async function* piecesOf(source: Source): AsyncGenerator<Uint8Array> {
   let piece = Buffer.alloc(PIECE);
   let filled = 0;
-  for await (const chunk of typeof source === "string" || source instanceof Uint8Array ? [source] : source) {
-    for (let rest = Buffer.from(chunk); rest.length > 0;) {
-      const copied = rest.copy(piece, filled);
+  for await (const chunk of bytesOfSource(source)) {
+    for (let rest = chunk; rest.length > 0;) {
+      const copied = Math.min(rest.length, PIECE - filled);
+      piece.set(rest.subarray(0, copied), filled);
       rest = rest.subarray(copied);
       filled = (filled + copied) % PIECE;
       if (filled > 0) continue;

@@ -5,6 +5,7 @@ import { getEventListeners, once } from "node:events";
 import { createReadStream } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { runInNewContext } from "node:vm";
 import { bytes, Client, json, LockLost } from "starling-kv";
 import { addresses, all, nodes, range } from "./support.mjs";
 
@@ -125,6 +126,28 @@ test("streams have any size, and a broken one stores nothing", async () => {
   await rejects(db.upload("file", createReadStream("no such file")), { code: "ENOENT" });
   equal((await db.bucket("", { codec: bytes }).get("file")).length, 9_000_001);
   await rejects(db.get("file"), /codec bytes/);
+});
+
+test("an upload stores the bytes of any binary chunk, and refuses other chunks", async () => {
+  const { buffer } = new TextEncoder().encode("abcdefgh");
+  const shared = new SharedArrayBuffer(2);
+  new Uint8Array(shared).fill(120);
+  const forms = [
+    [buffer, "abcdefgh"],
+    [shared, "xx"],
+    [new Uint16Array(buffer, 2, 2), "cdef"],
+    [new Float64Array(buffer), "abcdefgh"],
+    [new DataView(buffer, 1, 3), "bcd"],
+    [runInNewContext("new Uint8Array([104, 105]).buffer"), "hi"],
+    [new Blob(["blob"]), "blob"],
+  ];
+  const stored = (source) => db.upload("chunks", source).then(() => db.get("chunks"));
+  for (const [chunk, value] of forms)
+    deepEqual([await stored(chunk), await stored([chunk, "-", chunk])], [value, `${value}-${value}`]);
+  equal(await stored(["a\ud83d", "", "\udc26b"]), "a🐦b");
+  for (const chunk of [7, null, undefined, [1, 300], ["text"], { length: 2 }, new Date(), "\ud83d", "\udc26"])
+    for (const rest of [[], [buffer]]) await rejects(stored([chunk, ...rest]), TypeError);
+  equal(await db.get("chunks"), "a🐦b");
 });
 
 test("a watch resumes at a position, and ends at an abort", async () => {
