@@ -38,6 +38,8 @@ export interface Request extends Message {
 const LOCAL = ["DISK_FULL", "STORAGE_FAILED", "UNAUTHENTICATED", "UNSUPPORTED"];
 const DOUBT = "the write may have been applied: ";
 const ATTEMPT_MAX = 60_000;
+/** The longest wait at a shared address, where only its answers show that a node has not frozen. */
+const SHARED_WAIT_MAX = 2000;
 const SLOW_BYTES_PER_MS = 500;
 
 /** One request with its retries. */
@@ -78,15 +80,17 @@ export class Dispatch<Reply> {
         throttle.onSuccess(needsToken);
         return reply;
       }
-      const pause = backoff(this.#tried.length, this.#error?.retryAfter);
-      if (!this.#isWorthRetrying() || performance.now() + pause >= lastStart.deadline) break;
+      const [asked, left] = [this.#error?.retryAfter ?? 0, lastStart.deadline - performance.now()];
+      let pause = backoff(this.#tried.length, asked);
+      if (asked && pause >= left) pause = asked; // jitter must not cost the retry
+      if (!this.#isWorthRetrying() || pause >= left) break;
       await sleep(pause, signal);
     }
     let error = signal?.aborted ? aborted(signal) : this.#error;
     error ??= new Refused("TIMED_OUT", "the time was up before the call's turn: raise timeout, or make fewer calls");
     if (!this.#doubt) throw error;
     const doubt = new InDoubt("IN_DOUBT", DOUBT + error.message.replace(DOUBT, ""), { cause: error });
-    throw Object.assign(doubt, { acked: this.#doubt.acked });
+    throw Object.assign(doubt, { acked: this.#doubt.acked, retryAfter: error.retryAfter });
   }
 
   #isWorthRetrying(): boolean {
@@ -104,7 +108,9 @@ export class Dispatch<Reply> {
     this.#id ??= newId?.();
     const node = nodes.choose(this.#tried, affinity);
     const sentAt = performance.now();
-    const wait = Math.max(waitsUntil - sentAt, 0);
+    // A retry does not wait there, because the next idle connection may lead to the same frozen node.
+    const sharedWait = this.#error ? 0 : SHARED_WAIT_MAX;
+    const wait = Math.min(Math.max(waitsUntil - sentAt, 0), node.isShared ? sharedWait : Infinity);
     const timeout = Math.min(this.#timeout, this.limit.deadline - sentAt, ATTEMPT_MAX);
     const retry = this.#id && { request_id: this.#id, retry_age: duration(this.#storedAt && sentAt - this.#storedAt) };
     const nodeTimeout = waitsUntil ? wait : timeout * 0.9; // the node's own error is more precise than ours
@@ -112,7 +118,7 @@ export class Dispatch<Reply> {
 
     const exchange = new Exchange();
     const cancel = atLimit(this.limit, () => exchange.abort());
-    const probing = wait || isScan ? setInterval(() => nodes.probe(node, 900), 1000) : undefined;
+    const probing = (wait && !node.isShared) || isScan ? setInterval(() => nodes.probe(node, 900), 1000) : undefined;
     if (probing) node.waiting.add(exchange);
     node.inFlight++;
     try {
@@ -137,6 +143,7 @@ export class Dispatch<Reply> {
     const isWrite = this.request.newId !== undefined;
     this.#tried.push(node);
     this.#error = error instanceof InDoubt && !isWrite ? new Refused(error.code, error.message, error) : error;
+    this.#error.retryAfter = error.retryAfter;
     if (error instanceof InDoubt && isWrite) {
       this.#storedAt ??= sentAt;
       if (!this.#doubt || error.acked.length > 0) this.#doubt = error;

@@ -2,10 +2,19 @@ import { InDoubt, Refused, type StarlingError } from "./errors.js";
 import { errorOf } from "./wire.js";
 
 export type Message = { method?: string; headers?: Record<string, string>; body?: Uint8Array };
-type Init = Message & { signal: AbortSignal; redirect: "manual" };
+type Head = { status: number; headers: { get(name: "location" | "retry-after"): string | null | undefined } };
+type Response = Head & { body: AsyncIterable<Uint8Array> | null };
 /** The part of `fetch` that this package uses. */
-export type Fetch = (url: string, init: Init) => Promise<{ status: number; body: AsyncIterable<Uint8Array> | null }>;
+export type Fetch = (url: string, init: Message & { signal: AbortSignal }) => Promise<Response>;
 type SystemError = Error & { code?: string; syscall?: string; cause?: SystemError; errors?: SystemError[] };
+
+/** Calls the global `fetch`, which a framework such as Next.js may replace at any time by one that caches. */
+export const uncachedFetch: Fetch = (url, init) => fetch(url, { ...init, cache: "no-store", redirect: "manual" });
+
+/** Tells Next.js about a request that bypasses `fetch`, or it would render the page only once. */
+export async function markUncached(signal: AbortSignal): Promise<void> {
+  if ("__nextPatched" in fetch) await uncachedFetch("data:,", { signal });
+}
 
 /** One request to one node. */
 export class Exchange extends AbortController {
@@ -16,22 +25,23 @@ export class Exchange extends AbortController {
   async run(fetch: Fetch, url: string, { method, headers, body }: Message, timeout: number): Promise<unknown> {
     const timer = setTimeout(() => this.abort(), timeout);
     const chunks: Uint8Array[] = [];
-    let status: number;
+    let response: Response;
     try {
-      const response = await fetch(url, { method, headers, body, signal: this.signal, redirect: "manual" });
-      status = response.status;
+      response = await fetch(url, { method, headers, body, signal: this.signal });
       for await (const chunk of response.body ?? []) {
         chunks.push(chunk);
         timer.refresh();
       }
     } catch (error) {
+      // Next.js throws from `fetch` to stop prerendering a page, and must get that error back.
+      if ("digest" in Object(error)) throw error;
       const { origin } = new URL(url);
       if (this.signal.aborted) throw new InDoubt("TIMED_OUT", `${origin} did not answer in time`);
       throw connectionError(origin, error as SystemError);
     } finally {
       clearTimeout(timer);
     }
-    return status === 204 || status === 206 ? Buffer.concat(chunks) : replyOf(url, status, Buffer.concat(chunks));
+    return replyOf(url, response, Buffer.concat(chunks));
   }
 }
 
@@ -45,14 +55,34 @@ function connectionError(origin: string, error: SystemError): StarlingError {
   return new (wasSent ? InDoubt : Refused)("CONNECTION_LOST", `cannot reach ${origin}: ${message}${advice}`, { cause });
 }
 
-function replyOf(url: string, status: number, body: Buffer): unknown {
+function replyOf(url: string, head: Head, body: Buffer): unknown {
+  const { status } = head;
+  if (status === 204 || status === 206) return body;
   const reply = jsonOf(body);
   if (reply && (status < 300 || reply.current)) return reply;
   if (reply?.acked) throw errorOf(reply);
   if (status === 400 && body.includes("Starling node"))
     throw new Refused("INVALID", `${new URL(url).origin} is not the node's HTTP port: use the address of listen.http`);
-  const message = `${new URL(url).origin} answered with status ${status}, but not as Starling does: check your proxy`;
-  throw new InDoubt(status >= 500 || status === 429 ? "CONNECTION_LOST" : "MALFORMED", message);
+  throw Object.assign(proxyError(new URL(url).origin, head), { retryAfter: retryAfterOf(head) });
+}
+
+/** Returns the error for a response that no node has made. */
+function proxyError(origin: string, { status, headers }: Head): StarlingError {
+  if (status === 429) return new Refused("OVERLOADED", `${origin} answered with status 429: a proxy limits requests`);
+  const location = status >= 300 && status < 400 && headers.get("location")?.split("?")[0];
+  if (location) {
+    // Only 307 and 308 say that the request was not passed on. The others may lead to an error page.
+    const Outcome = status === 307 || status === 308 ? Refused : InDoubt;
+    return new Outcome("UNSUPPORTED", `${origin} redirects to ${location}: give the client the final address`);
+  }
+  const message = `${origin} answered with status ${status}, but not as Starling does: check your proxy`;
+  return new InDoubt(status >= 500 ? "CONNECTION_LOST" : "MALFORMED", message);
+}
+
+/** Returns the milliseconds of Retry-After, which has seconds or a date, or else 0. */
+function retryAfterOf({ headers }: Head): number {
+  const value = headers.get("retry-after") ?? "";
+  return Math.max(Number.isFinite(Number(value)) ? Number(value) * 1000 : Date.parse(value) - Date.now(), 0) || 0;
 }
 
 function jsonOf(body: Buffer) {

@@ -3,6 +3,7 @@ import { Bucket } from "./bucket.js";
 import { type Codec, text } from "./codecs.js";
 import type { Retry } from "./dispatch.js";
 import { FEED, type Feed, type FeedOptions, feed } from "./feed.js";
+import { uncachedFetch } from "./http.js";
 import { fetchWithLogin } from "./login.js";
 import { Nodes, urlOf } from "./nodes.js";
 import { checked, DEFAULTS, type Defaults } from "./options.js";
@@ -48,7 +49,7 @@ export class Client extends Bucket<string> {
     if (!list) throw new TypeError('the first argument must name nodes, as in new Client("db-1:4703,db-2:4703")');
     const urls = list.map((address) => urlOf(address, Boolean(login)));
     const hosts = urls.map((url) => url.hostname);
-    const transport = { fetch: login ? fetchWithLogin(login, hosts) : fetch, attemptTimeout };
+    const transport = { fetch: login ? fetchWithLogin(login, hosts) : uncachedFetch, attemptTimeout };
     const nodes = new Nodes(urls, { ...transport, zone: zone || undefined, discover });
     const cluster = { ...transport, nodes, throttle: new Throttle(), turns: new Map(), onRetry };
     super(new Scope(cluster, {}, { ...defaults, codec: text }));

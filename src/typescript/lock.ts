@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { ifVersion } from "./atomic.js";
 import type { Request } from "./dispatch.js";
-import { hasCode, LockLost, OUTAGE, Refused } from "./errors.js";
+import { hasCode, LockLost, OUTAGE, pauseAfter, Refused } from "./errors.js";
 import { type Call, renewed, type Scope } from "./scope.js";
 import { atLimit, type Limit, sleep } from "./waiting.js";
 import { type AtomicEntry, type AtomicWritten, duration, pathOf } from "./wire.js";
@@ -60,8 +60,8 @@ export class Claim<T> {
         if (isLast) throw new Refused("LOCK_BUSY", `the lock "${this.name}" was not free in time: raise wait`);
         await this.#awaitTurn(current, Math.min(performance.now() + place / 3, deadline));
       } catch (error) {
-        if (!hasCode(error, OUTAGE) || performance.now() >= deadline) throw error;
-        await sleep(100, signal);
+        if (!hasCode(error, OUTAGE) || performance.now() + pauseAfter(error, 0) >= deadline) throw error;
+        await sleep(pauseAfter(error, 100), signal);
       }
     }
   }

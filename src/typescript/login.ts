@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { dirname, resolve } from "node:path";
 import { checkServerIdentity, createSecureContext } from "node:tls";
-import type { Fetch } from "./http.js";
+import { type Fetch, markUncached } from "./http.js";
 
 const FIELD = /\b(token|ca|certificate|private_key)["']?\s*=\s*("""|'''|"|')(.*?)(?:\2|$)/gs;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----/gs;
@@ -48,11 +48,13 @@ export function fetchWithLogin(login: string, hosts: string[]): Fetch {
   const load = () => (path ? parse(readFileSync(path), dirname(path)) : parse(Buffer.from(login), "."));
   const verify: typeof checkServerIdentity = (host, peer) =>
     hosts.some((given) => !checkServerIdentity(given, peer)) ? undefined : checkServerIdentity(host, peer);
-  const agent = new Agent({ keepAlive: true, timeout: 20_000, checkServerIdentity: verify });
+  // Idle connections end as soon as those of `fetch`. At a shared address, some of them may lead to a frozen node.
+  const agent = new Agent({ keepAlive: true, timeout: 4000, checkServerIdentity: verify });
   let current = load();
   let loaded = "";
 
-  return (url, { method, headers, body, signal }) => {
+  return async (url, { method, headers, body, signal }) => {
+    await markUncached(signal);
     try {
       // The file is loaded when it changes, and every minute for the sake of a renewed client certificate.
       const file = path ? statSync(path) : undefined;
@@ -64,7 +66,10 @@ export function fetchWithLogin(login: string, hosts: string[]): Fetch {
     }
     return new Promise((answered, failed) => {
       request(url, { ...current, agent, method, signal, headers: { ...headers, ...current.headers } })
-        .on("response", (response) => answered({ status: response.statusCode ?? 0, body: response }))
+        .on("response", (response) => {
+          const { statusCode = 0, headers } = response;
+          answered({ status: statusCode, headers: { get: (name) => headers[name] }, body: response });
+        })
         .on("error", failed)
         .end(body);
     });

@@ -1,4 +1,4 @@
-import { hasCode } from "./errors.js";
+import { hasCode, pauseAfter } from "./errors.js";
 import { Exchange, type Fetch } from "./http.js";
 import type { Members } from "./wire.js";
 
@@ -8,6 +8,8 @@ export class Node {
   cluster = "";
   zone = "";
   isDown = false;
+  /** Several nodes may answer here, so a probe says nothing about the node that has another request. */
+  isShared = true;
   avoidedUntil = 0;
   probedAt: number = -Infinity;
   inFlight = 0;
@@ -21,8 +23,8 @@ export class Node {
 export function urlOf(address: string, hasLogin: boolean): URL {
   const port = /:\d+\/?$/.test(address) ? "" : ":4703";
   const url = new URL(address.includes("://") ? address : `${hasLogin ? "https" : "http"}://${address}${port}`);
-  const hasStrayPath = /^[^/]*\/[^/]|\/v[12]\/?$/.test(address);
-  if (hasStrayPath || url.username || url.password || url.search || !/^https?:/.test(url.protocol))
+  const hasStrayPath = /^[^/]*\/[^/]|\/v2\/?$/.test(address) || /^\/v1\/?$/.test(url.pathname);
+  if (hasStrayPath || url.username || url.password || url.search || url.hash || !/^https?:/.test(url.protocol))
     throw new TypeError("an address must be HOST, HOST:PORT, or an HTTP URL without /v2");
   if (hasLogin && url.protocol !== "https:") throw new TypeError("with a login, an address needs https://");
   return url;
@@ -76,13 +78,15 @@ export class Nodes {
     if (performance.now() < node.probedAt + interval) return;
     const { fetch, attemptTimeout } = this.#settings;
     node.probedAt = Infinity;
+    let pause = 0;
     try {
       this.#learn(node, (await new Exchange().run(fetch, `${node.url}/v2/members`, {}, attemptTimeout)) as Members);
     } catch (error) {
       node.isDown = true;
+      pause = pauseAfter(error, 0);
       if (hasCode(error, ["TIMED_OUT"])) for (const exchange of node.waiting) exchange.abort();
     }
-    node.probedAt = performance.now();
+    node.probedAt = performance.now() + pause;
   }
 
   #learn(node: Node, { cluster_id, members }: Members): void {
@@ -90,6 +94,7 @@ export class Nodes {
     if (node.isDown) return;
     node.cluster = cluster_id;
     node.zone = members.find((member) => member.self)?.zone ?? "";
+    node.isShared = members.length > 1 && members.some(({ url, self }) => (url === node.url) !== Boolean(self));
     // The client stays with its first cluster for as long as one of the given addresses belongs to it.
     if (!this.#cluster || !this.#given.some(({ cluster }) => cluster === this.#cluster)) this.#cluster = cluster_id;
     if (cluster_id !== this.#cluster || this.#settings.discover === false) return;

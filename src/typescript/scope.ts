@@ -1,6 +1,6 @@
 import type { Codec } from "./codecs.js";
 import { type Cluster, Dispatch, type Request } from "./dispatch.js";
-import { aborted, hasCode, OUTAGE, Refused } from "./errors.js";
+import { aborted, hasCode, OUTAGE, pauseAfter, Refused } from "./errors.js";
 import { type AllOptions, checked, type Defaults } from "./options.js";
 import { type Limit, Semaphore, sleep } from "./waiting.js";
 import { type Bytes, keyOf, type Name, type Query } from "./wire.js";
@@ -22,7 +22,7 @@ export function renewed(call: Call): Call {
 /** Pauses before the next round of a watch. Throws the error unless it is an outage or an abort. */
 export async function awaitRetry(call: Call, error: unknown): Promise<void> {
   if (!hasCode(error, [...OUTAGE, "STORAGE_FAILED", "ABORTED"])) throw error;
-  await sleep(250, call.signal);
+  await sleep(pauseAfter(error, 250), call.signal);
 }
 
 /** Sends the requests of one bucket or collection. */
@@ -49,6 +49,7 @@ export class Scope<T> {
     try {
       return await this.send<Reply>({ ...call, deadline: waitsUntil + call.timeout }, { path, query, waitsUntil });
     } catch (error) {
+      if (until && hasCode(error, OUTAGE)) throw error; // the caller knows how long it may pause
       await awaitRetry(call, error);
       return undefined;
     }

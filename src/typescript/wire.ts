@@ -65,9 +65,9 @@ export function percentEncoded(name: string): string {
   return binaryOf(name).replace(/[^\w.:-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
 }
 
-/** Returns the path of a key. URLs cannot have the segments "." and "..", so those keys go in the query. */
+/** Returns the path of a key. Keys go in the query if a URL parser or a proxy might normalise or refuse their path. */
 export function pathOf(route: string, key: string): string {
-  return `/v2/${route}/${key === "." || key === ".." ? "-?key=" : ""}${percentEncoded(key)}`;
+  return `/v2/${route}/${/^\.\.?$|[/\\\0]/.test(key) ? "-?key=" : ""}${percentEncoded(key)}`;
 }
 
 export function withQuery(path: string, query: Query): string {

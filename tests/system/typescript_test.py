@@ -16,8 +16,11 @@ import pki
 import secured
 from every_client_test import starling
 from lab.npm import MODULES, compile_package, tool
+from lab.ports import free_block
 from lab.programs import SOURCE, version
 from lab.typescript import Bridge
+from node_count_test import HTTP, OWN_HTTP, pid_of
+from proxy_test import NGINX
 from redis_harness import RespClient
 
 GUIDE = (SOURCE / "docs/develop/typescript.md").read_text()
@@ -53,6 +56,34 @@ class TypeScript(secured.SecuredTest):
         node.call("bucket.set", "atomic", {"items": "atomic"})
         node.call("bucket.set", "latest", {"conflicts": "latest"})
         self.run_cases("scripted", "calls", "faults")
+
+    def test_gateways(self):
+        node, port = self.node("node", False).start("ready:"), next(harness.PORTS)
+        paths = " ".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        location = re.search(r"```nginx\n(.*?)```", (SOURCE / "docs/develop/http.md").read_text(), re.DOTALL)[1]
+        location = re.sub(r"location \S+", "location /store/v1/", location)
+        location = re.sub(r"proxy_pass \S+", f"proxy_pass http://{node.http}/;", location)
+        (self.root / "nginx.conf").write_text(f"""daemon off; master_process off; pid pid; events {{}}
+            http {{ access_log off; {paths} server {{ listen 127.0.0.1:{port}; {location} }} }}""")
+        nginx = self.enterContext(subprocess.Popen([NGINX, "-p", self.root, "-c", "nginx.conf", "-e", "stderr"]))
+        self.addCleanup(nginx.kill)
+        self.run_cases("gateways", "prefix", GATEWAY=f"http://127.0.0.1:{port}/store/v1")
+
+    def test_a_frozen_node_behind_a_shared_address(self):
+        self.freeze_at_a_shared_address(has_login=False)
+
+    def test_a_frozen_node_behind_a_shared_address_with_a_login(self):
+        self.freeze_at_a_shared_address(has_login=True)
+
+    def freeze_at_a_shared_address(self, has_login):
+        port = free_block()
+        machine = secured.Node(self.root, "db", node__count=3, listen__client=f"127.0.0.1:{port}",
+                               listen__peer=f"127.0.0.1:{port + 1}", listen__http=f"127.0.0.1:{port + HTTP}")
+        self.nodes.append(machine)
+        machine.install_keys(self.key).configure(key=has_login).start("3 of 3 nodes are ready")
+        login = self.add_user(machine, "shop", "--write-all").path if has_login else ""
+        self.run_cases("shared-address", FROZEN=str(pid_of(machine, "db.3")), OWN=f"127.0.0.1:{port + OWN_HTTP}",
+                       STARLING_LOGIN=login)
 
     def test_collections(self):
         self.cluster(secured=False)[0].call("bucket.set", "atomic", {"items": "atomic"})
