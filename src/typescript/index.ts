@@ -10,6 +10,7 @@ import { checked, DEFAULTS, type Defaults } from "./options.js";
 import { type BucketOptions, Scope } from "./scope.js";
 import { Throttle } from "./throttle.js";
 
+export { KeyvStore, type StoreOptions, sessionStore } from "./adapters.js";
 export type { AtomicKeys, Outcome, State, Sum } from "./atomic.js";
 export { bytes, json, text } from "./codecs.js";
 export type { Collection, ItemChange, Page } from "./collection.js";
