@@ -15,7 +15,7 @@ fs = import('fs')
 scripts = ''
 hashes = []
 foreach name : ['elements', 'words', 'names', 'api', 'placement', 'load', 'ring', 'nodes', 'verdict', 'healing', 'cluster',
-                'links', 'buckets', 'values', 'listing', 'key', 'data', 'page']
+                'links', 'buckets', 'json', 'values', 'listing', 'writes', 'editor', 'key', 'data', 'page']
   script = 'http/page' / name + '.js'
   scripts += '<script>' + fs.read(script) + '</script>\n'
   hashes += '"' + fs.hash(script, 'sha256') + '"'

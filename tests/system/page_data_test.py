@@ -104,6 +104,36 @@ class Data(PageTest, harness.SharedCluster):
                 self.assertEqual(self.texts("#data-title, pre"), [shown, f"{MARKUP} {number}"])
                 self.back()
 
+    def test_invisible_characters_in_names_are_escaped(self):
+        names = {"a b": "a b", " a": r"\x20a", "a ": r"a\x20", "a\xa0b": r"a\xc2\xa0b", "a\xad": r"a\xc2\xad",
+                 "a\u200d": r"a\xe2\x80\x8d", "a\u3164": r"a\xe3\x85\xa4", "a\ufe0f": r"a\xef\xb8\x8f",
+                 "a\u2800": r"a\xe2\xa0\x80", "a\U000e0041": r"a\xf3\xa0\x81\x81", b"\xff ": r"\xff\x20",
+                 "\xe9": "\xe9", "e\u0301": r"e\xcc\x81", "हिन्दी": "हिन्दी"}
+        self.write("kv.mput", [[name, "👩\u200d🔬 "] for name in names])
+        self.browse()
+        self.assertCountEqual(self.keys(), names.values())
+        self.assertEqual(set(self.texts("td.preview")), {"👩\u200d🔬 "})
+        self.search("a ", "Filter")
+        self.assertEqual(self.page.run("byId('key').value"), "a ")
+        self.follow(r"a\x20")
+        self.assertEqual(self.text("#data-title"), r"a\x20")
+
+    def test_json_is_indented_and_its_tokens_stay(self):
+        stored = r'{"id":9007199254740993,"2":[1.10,-0,1e400, { },[]],"2":"\u00e9\\\",{"}'
+        others = {"broken": '{"a":1,}', "deep": "[" * 2000 + "]" * 2000}
+        self.write("kv.mput", [["json", stored], *others.items()])
+        self.browse()
+        for key, value in others.items():
+            self.follow(key)
+            self.assertEqual(self.text("pre"), value)
+            self.back()
+        self.follow("json")
+        self.assertEqual(self.text("pre").splitlines(), [
+            "{", '  "id": 9007199254740993,', '  "2": [', "    1.10,", "    -0,", "    1e400,", "    {},", "    []",
+            "  ],", r'  "2": "\u00e9\\\",{"', "}"])
+        self.follow("Show as stored")
+        self.assertEqual(self.text("pre"), stored)
+
     def test_siblings_are_side_by_side_with_their_ttls(self):
         self.write("kv.put", "cart", MARKUP, ttl_ms=600_000, content_type=f"text/html; {MARKUP}")
         self.write("kv.put", "cart", b"\xff\x01")

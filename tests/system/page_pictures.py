@@ -45,6 +45,8 @@ def take_data(node: harness.Node, page: Browser, url: str) -> None:
     take(page, "page-keys.png", "user/ben")
     page.open(f"{url}#data?bucket=carts&key=user/ann")
     take(page, "page-siblings.png", "Replicas")
+    page.run("document.querySelector('[data-action=merge]').click()")
+    take(page, "page-edit.png", "Replace all siblings")
 
 
 def take_all(directory: str, nodes: Nodes, page: Browser) -> None:

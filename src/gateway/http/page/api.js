@@ -5,10 +5,11 @@ const REQUEST_TIMEOUT_MS = 20_000;
 
 /** An error that the node has answered. */
 class Refusal extends Error {
-  /** @param {string} message @param {number} [status] */
-  constructor(message, status) {
-    super(sentence(message));
+  /** @param {string} message @param {number} [status] @param {string} [errorName] absent in a proxy's error */
+  constructor(message, status, errorName) {
+    super(sentence(message.replace(/^ttl\b/, "TTL")));
     this.status = status;
+    this.errorName = errorName;
   }
 }
 
@@ -26,7 +27,7 @@ async function ask(path, options) {
   });
   if (response.ok) return response.json();
   const error = await response.json().catch(() => ({}));
-  throw new Refusal(error.message ?? `the request got the status ${response.status}`, response.status);
+  throw new Refusal(error.message ?? `the request got the status ${response.status}`, response.status, error.name);
 }
 
 /** @param {unknown} error */

@@ -1,10 +1,12 @@
 "use strict";
-// The frame of the data browser: its path, tabs and search form. It only reads, and only when the user asks.
+// The frame of the data browser: its path, tabs and search form. It reads only when the user asks.
 
-/** @typedef {{view: View, body: Child, defaults?: Child}} DataScreen */
+/** @typedef {{view: View, body: Child, defaults?: Child, entry?: Entry}} DataScreen */
 
 /** @type {View} */
 let shownView = {};
+/** The key in that view. @type {Entry | undefined} */
+let shownEntry;
 let dataLoading = new AbortController();
 
 /** @param {string} href @param {string} title @param {boolean} isCurrent */
@@ -52,7 +54,7 @@ function searchFields(view) {
     return [field("Bucket", "bucket", { placeholder: "default" }), field("Key", "key", { placeholder: "all" }), open];
   if (kindOf(view) === KINDS.collections) return [field("Collection", "key"), open];
   open.className = "quiet";
-  const value = printable(fromName(view.prefix ?? "")).textContent;
+  const value = oneLine(fromName(view.prefix ?? "")).textContent;
   return [field("Prefix or key", "key", { value }), html("button", { id: "filter" }, "Filter"), open];
 }
 
@@ -71,8 +73,9 @@ function onSearch(event) {
 }
 
 /** @param {DataScreen} screen */
-function showData({ view, body, defaults }) {
+function showData({ view, body, defaults, entry }) {
   shownView = view;
+  shownEntry = entry;
   showTrail(view);
   show("defaults", defaults);
   show("kinds", listingTabs(view));
@@ -80,12 +83,16 @@ function showData({ view, body, defaults }) {
   show("found", body);
 }
 
-/** @param {View} view @param {AbortSignal} signal @returns {Promise<DataScreen>} */
-function readScreen(view, signal) {
+/** @param {View} view @param {Promise<NodeInfo>} node @param {AbortSignal} signal @returns {Promise<DataScreen>} */
+function readScreen(view, node, signal) {
   if (view.bucket === undefined) return bucketsScreen(view);
-  return view.key
-    ? keyScreen({ kind: isRedisBucket(view) && !view.collection ? "atomic" : undefined, ...view })
-    : listingScreen(view, signal);
+  return view.key ? keyScreen(view, node) : listingScreen(view, signal);
+}
+
+/** Returns the view in the page's address. The keys of a Redis bucket are atomic by default. @returns {View} */
+function addressedView() {
+  const view = viewAt(location.hash);
+  return view.key && !view.collection && isRedisBucket(view) ? { kind: "atomic", ...view } : view;
 }
 
 /** Reads and shows the view in the page's address. Returns false if the user has moved on meanwhile. */
@@ -93,12 +100,13 @@ async function refreshData() {
   dataLoading.abort();
   dataLoading = new AbortController();
   const { signal } = dataLoading;
-  const view = viewAt(location.hash);
+  const view = addressedView();
   for (const file of offeredFiles.splice(0)) URL.revokeObjectURL(file);
   byId("found").ariaBusy = "true";
   try {
-    /** @type {[DataScreen, {name: string}]} */
-    const [screen, node] = await Promise.all([readScreen(view, signal), ask("/v1/node/info")]);
+    /** @type {Promise<NodeInfo>} */
+    const info = ask("/v1/node/info");
+    const [screen, node] = await Promise.all([readScreen(view, info, signal), info]);
     if (signal.aborted) return false;
     showSource(node.name);
     showData(screen);

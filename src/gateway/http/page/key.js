@@ -98,18 +98,22 @@ function traceDetails(trace, ring) {
   return html("details", {}, summary, table({ Node: "name", Step: "", After: "amount" }, rows));
 }
 
-/** @param {View} view @returns {Promise<DataScreen>} */
-async function keyScreen(view) {
+/** @param {View} view @param {Promise<NodeInfo>} node @returns {Promise<DataScreen>} */
+async function keyScreen(view, node) {
   const entry = await readEntry(view);
   /** @type {Ring} */
   const ring = await ask("/v1/cluster/ring");
-  const cards = contentsOf(entry).map((content, i) => valueCard(content, entry.origins?.[i], view));
+  const mayWrite = (await node).writable_buckets?.map(toName).includes(view.bucket ?? "") ?? true;
+  const cards = contentsOf(entry).map((content, i) =>
+    valueCard(content, entry.origins?.[i], view, mayWrite && valueActions(entry, i)),
+  );
   const body = [
     html("h2", {}, entryHeading(entry, view)),
     !entry.found && (await namesakes(view)),
     entry.type ? redisElements(entry, view) : html("ul", { class: "values" }, cards),
+    mayWrite && entry.found && keyActions(entry),
     entryFacts(entry, view, ring),
     entry.trace && traceDetails(entry.trace, ring),
   ];
-  return { view, body };
+  return { view, body, entry };
 }

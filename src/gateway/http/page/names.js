@@ -14,6 +14,7 @@
  * @property {Name} [after] where the listing's page begins
  * @property {string} [reverse]
  * @property {string} [whole] the user has asked for the whole value
+ * @property {string} [raw] the user has asked for JSON as it is stored
  * @property {string} [from] the first row to show of the buckets, or of a Redis collection
  */
 
@@ -57,14 +58,23 @@ function viewAt(address) {
 /** @param {View} view @param {Child[]} children */
 const link = (view, ...children) => html("a", { href: addressOf(view) }, children);
 
-/** Returns bytes on one line. As in kvcli, those that are not printable are escaped. @param {Bytes} bytes */
-function printable(bytes) {
+const CONTROLS = /([\p{Cc}\p{Bidi_Control}\u200b\ufeff]+)/u;
+/** Characters without a glyph, and every blank but an ordinary space inside a name. */
+const INVISIBLE = /(^ +| +$|(?:(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\ufffc])+)/u;
+
+/** Returns the pattern of the characters by which a name can differ from one that looks the same. @param {Bytes} name */
+function hiddenIn(name) {
+  if (typeof name !== "string") return /(^ +| +$|[^ -~]+)/;
+  // A letter with a separate accent looks like the composed letter.
+  return name === name.normalize() ? INVISIBLE : new RegExp(INVISIBLE.source.replace("{Z}", "{Z}\\p{M}"), "u");
+}
+
+/** Returns a name on one line, with the bytes of its hidden characters escaped as in kvcli. @param {Bytes} bytes */
+function printable(bytes, hidden = hiddenIn(bytes)) {
   const isText = typeof bytes === "string";
   /** @type {Record<number, string>} */
   const short = { 9: "\\t", 10: "\\n", 13: "\\r" };
-  const parts = isText
-    ? bytes.split(/([\p{Cc}\p{Bidi_Control}\u200b\ufeff]+)/u)
-    : atob(bytes.base64).split(/([^ -~]+)/);
+  const parts = (isText ? bytes : atob(bytes.base64)).split(hidden);
   const shown = parts.map((part, i) => {
     if (i % 2 === 0) return part;
     const escaped = [...rawBytes(isText ? part : { base64: btoa(part) })].map(
@@ -74,6 +84,9 @@ function printable(bytes) {
   });
   return html("bdi", {}, shown);
 }
+
+/** Returns a value or an input on one line. Its blanks and emoji stay as they are. @param {Bytes} bytes */
+const oneLine = (bytes) => printable(bytes, typeof bytes === "string" ? CONTROLS : undefined);
 
 /** @param {Bytes} name */
 const bucketName = (name) => (name === "" ? html("i", {}, "default") : printable(name));

@@ -91,7 +91,11 @@ function showMembers(status, ring, nodes) {
   const partitions = partitionCounts(ring);
   const rows = nodes.map((node) => [
     String(node.number),
-    [node.name, small(node.self ? "this node" : `peer ${node.peer}`), node.machine && small(`on ${node.machine}`)],
+    [
+      printable(node.name),
+      small(node.self ? "this node" : `peer ${node.peer}`),
+      node.machine && small(`on ${node.machine}`),
+    ],
     stateCell(node),
     partitions.get(node.id) ?? "–",
     node.lag ? [counted(node.lag.hints, "hint"), small(`for ${lasting(node.lag.age_ms)}`)] : "–",

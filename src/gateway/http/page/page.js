@@ -13,6 +13,7 @@ const isDataShown = () => location.hash.startsWith("#data");
 /** Loads the view in the address. Returns false if the user has moved on meanwhile. */
 async function loadView() {
   const isData = isDataShown();
+  leaveKey(addressedView());
   show("views", tab("#cluster", "Cluster", !isData), tab("#data", "Data", isData));
   if (isData && byId("data-view").hidden) showData({ view: viewAt(location.hash), body: note("Reading …") });
   byId("cluster-view").hidden = isData;
@@ -52,5 +53,10 @@ history.scrollRestoration = "manual";
 history.replaceState("visited", "");
 addEventListener("hashchange", onNavigation);
 byId("search").addEventListener("submit", onSearch);
+byId("found").addEventListener("click", onAction);
+byId("editor").addEventListener("submit", onSubmit);
+// The second half of a double click must not confirm "Save anyway".
+byId("submit").addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
+byId("cancel").addEventListener("click", closeEditor);
 byId("refresh").addEventListener("click", refreshData);
 loadView().finally(() => setTimeout(keepClusterCurrent, REFRESH_MS));

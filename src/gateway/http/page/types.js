@@ -2,6 +2,8 @@
 
 /** @typedef {string | {base64: string}} Bytes */
 
+/** @typedef {{name: string, writable_buckets?: Bytes[]}} NodeInfo Without the list, the user may write every bucket. */
+
 /** @typedef {{requests: number, failed: number, shed: number, p50_us?: number, p99_us?: number}} Load */
 /** @typedef {{pairs: number, verified: number, differing: number, fetched_bytes: number}} RepairSummary */
 /**

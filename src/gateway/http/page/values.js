@@ -18,6 +18,15 @@ const offeredFiles = [];
 /** Returns the values of a key of any kind, each with its TTL. @param {Entry} entry @returns {Content[]} */
 const contentsOf = ({ values, value, ttl_ms }) => values ?? (value ? [{ ...value, ttl_ms }] : []);
 
+/** Returns the time until all values have expired, or 0 for never. @param {Content[]} contents */
+function longestTtl(contents) {
+  const ttls = contents.map((content) => content.ttl_ms ?? 0);
+  return ttls.includes(0) ? 0 : Math.max(0, ...ttls);
+}
+
+/** @param {Content} content */
+const bytesOf = ({ text, base64 = "" }) => rawBytes(text ?? { base64 });
+
 /** @param {Entry} entry */
 const lengthOf = (entry) => entry.length ?? entry.elements?.length ?? 0;
 
@@ -29,17 +38,16 @@ const redisSummary = (entry) =>
 function entryCells(entry) {
   if (entry.type) return [html("i", {}, redisSummary(entry)), "–", expiry(entry.ttl_ms)];
   const contents = contentsOf(entry);
-  const ttls = contents.map((content) => content.ttl_ms ?? 0);
   return [
     contents.length === 1 ? valuePreview(contents[0]) : html("em", {}, counted(contents.length, "sibling")),
     sized(contents.reduce((sum, content) => sum + content.size, 0)),
-    expiry(ttls.includes(0) ? 0 : Math.max(0, ...ttls)),
+    expiry(longestTtl(contents)),
   ];
 }
 
 /** @param {Content} content */
 function valuePreview({ text, path, size, truncated }) {
-  if (text) return html("code", {}, printable(text), truncated && "…");
+  if (text) return html("code", {}, oneLine(text), truncated && "…");
   if (size === 0) return html("i", {}, "empty");
   return html("i", {}, path ? "large value" : "binary");
 }
@@ -48,20 +56,23 @@ function valuePreview({ text, path, size, truncated }) {
  * Returns a link that saves a value which is large, or else completely loaded.
  * @param {Content} content @param {View} view
  */
-function saveLink({ path, text, base64 = "", size }, { key = "" }) {
-  const href =
-    path ?? URL.createObjectURL(new Blob([rawBytes(text ?? { base64 })], { type: "application/octet-stream" }));
+function saveLink(content, { key = "" }) {
+  const { path, size } = content;
+  const href = path ?? URL.createObjectURL(new Blob([bytesOf(content)], { type: "application/octet-stream" }));
   if (!path) offeredFiles.push(href);
   return html("a", { href, download: printable(fromName(key)).textContent ?? "value" }, `Save its ${sized(size)}`);
 }
 
-/** @param {Content} content @param {WriteOrigin | undefined} origin @param {View} view */
-function valueCard(content, origin, view) {
+/** @param {Content} content @param {WriteOrigin | undefined} origin @param {View} view @param {Child} buttons */
+function valueCard(content, origin, view, buttons) {
   const { path, base64, size, truncated, content_type: type } = content;
   const text = base64
     ? Array.from(rawBytes({ base64: base64.slice(0, CHARACTERS_SHOWN) }), hex).join(" ")
     : (content.text ?? "");
   const isCut = truncated || text.length > CHARACTERS_SHOWN;
+  const json = isCut || base64 ? undefined : indentedJson(text);
+  const layout =
+    json && json !== text && link({ ...view, raw: view.raw ? undefined : "1" }, view.raw ? "Indent" : "Show as stored");
   const action = truncated
     ? link({ ...view, whole: "1" }, `Load all ${sized(size)}`)
     : (path || base64 || view.whole) && saveLink(content, view);
@@ -69,8 +80,9 @@ function valueCard(content, origin, view) {
     "li",
     {},
     text
-      ? html("pre", { tabindex: 0 }, text.slice(0, CHARACTERS_SHOWN), isCut && "…")
+      ? html("pre", { tabindex: 0 }, (!view.raw && json) || text.slice(0, CHARACTERS_SHOWN), isCut && "…")
       : html("p", {}, valuePreview(content)),
+    layout,
     action,
     small(
       sized(size),
@@ -84,6 +96,7 @@ function valueCard(content, origin, view) {
         `Written ${new Date(origin.written_ms).toLocaleString()}: write ${plain.format(origin.write)} of the writer `,
         writerId(origin.writer),
       ),
+    buttons,
   );
 }
 
@@ -96,7 +109,9 @@ function redisElements(entry, view) {
   const from = Number(view.from) || 0;
   const rows = elements.slice(from, from + ELEMENTS_PER_PAGE).map((element, i) => {
     const cells = type === "list" ? [from + i, element] : [element];
-    return cells.flat().map((cell) => html("code", {}, typeof cell === "number" ? String(cell) : printable(cell)));
+    // The first column has the names.
+    const [name, ...rest] = cells.flat().map((cell) => (typeof cell === "number" ? String(cell) : cell));
+    return [printable(name), ...rest.map(oneLine)].map((cell) => html("code", {}, cell));
   });
   const end = from + rows.length;
   const columns = Object.fromEntries(REDIS_TYPES[type].titles.map((title) => [title, ""]));
