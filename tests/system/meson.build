@@ -34,12 +34,12 @@ deep_system_test = {
 long_system_test = deep_system_test + {'suite': ['system', 'deep', 'long']}
 prerelease_test = deep_system_test + {'suite': ['released', 'prerelease']}
 foreach priority, subjects : {
-  '2': ['package', 'chaos', 'chaos_checked', 'library'],
+  '2': ['package', 'chart_rollout', 'chaos', 'chaos_checked', 'library'],
   '1': ['access', 'applications', 'certificates', 'change_commands', 'chaos_sites', 'cli', 'client_faults', 'compare',
         'compose', 'data_model', 'expiry', 'failover_examples', 'healing', 'installed', 'large_values', 'link_network',
-        'listing', 'lost_state', 'node_count', 'page', 'page_data', 'peer_security', 'python_interruption', 'python_security',
-        'ring_change', 'security', 'sites_guide', 'three_nodes'],
-  '0': ['addresses', 'ageing', 'atomic_items',
+        'listing', 'lost_state', 'node_count', 'page', 'page_data', 'page_edit', 'peer_security', 'python_interruption',
+        'python_security', 'ring_change', 'security', 'sites_guide', 'three_nodes', 'typescript_tools'],
+  '0': ['addresses', 'ageing', 'alerts', 'atomic_items',
         'backup', 'backup_data_model', 'backup_encryption', 'backup_increments', 'backup_items',
         'backup_offsite', 'backup_quorum', 'backup_repair', 'backup_rotation', 'backup_stream',
         'bounded_memory', 'client_library', 'completion', 'compression', 'credentials',

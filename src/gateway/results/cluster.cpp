@@ -34,6 +34,7 @@ struct InfoView {
   const port::InfoReply& info;
   const Options& defaults;
   std::string_view release = STARLING_VERSION;
+  std::optional<std::vector<Bytes>> writable_buckets{};
 };
 
 struct MemberView : port::MemberInfo {
