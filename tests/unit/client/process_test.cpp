@@ -120,7 +120,7 @@ TEST_CASE("a process without file descriptors is told so when it opens a client"
   CHECK(in_a_child([] {
           const rlimit few{40, 40};
           setrlimit(RLIMIT_NOFILE, &few);
-          while (open("/dev/null", O_RDONLY | O_CLOEXEC) >= 0) continue;
+          while (std::fopen("/dev/null", "re") != nullptr) continue;
           const auto client = api::Client::open({.nodes = {"127.0.0.1:1"}});
           return !client && client.error().message.find("Too many open files") != std::string::npos ? 0 : 1;
         }) == 0);

@@ -86,7 +86,8 @@ class AnotherProcess {
 /// As the release fbcf285 opens a directory: it locks the database file itself, then SQLite does.
 class OlderRelease {
  public:
-  explicit OlderRelease(const std::filesystem::path& file) : descriptor_(open(file.c_str(), O_RDWR | O_CLOEXEC)) {
+  static inline auto* open_file = &open;  // FORTIFY's inline open() needs the optimiser
+  explicit OlderRelease(const std::filesystem::path& file) : descriptor_(open_file(file.c_str(), O_RDWR | O_CLOEXEC)) {
     locked_ = flock(descriptor_, LOCK_EX | LOCK_NB) == 0;
     sqlite3_open_v2(file.c_str(), &connection_, SQLITE_OPEN_READWRITE, layer_.name().c_str());
     code_ = sqlite3_exec(connection_, "SELECT count(*) FROM sqlite_schema", nullptr, nullptr, nullptr);

@@ -144,7 +144,7 @@ TEST_CASE("two nodes talk in the newest version that both know; without one they
 
 TEST_CASE("the hello of a later version may say more, that of a known one may not") {
   Hello later = hello_of(5, 2);
-  later.newest = newest_version + 1;
+  later.is_probe = true;  // the last field that is known
   for (const Version newest : {newest_version, newest_version + 1}) {
     later.newest = newest;
     Bytes bytes = encode(later) + '\xc0';
