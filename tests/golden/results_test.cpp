@@ -361,6 +361,8 @@ void record_status(Recorder& record) {
   record("hello/full", info, nullptr, {}, {.subject = "shop"});
   record("node.info/bare", port::InfoReply{bob}, as<api::NodeInfo>);
   record("node.info/lead", port::InfoReply{.node = bob, .version_lead_ms = 4}, as<api::NodeInfo>);
+  record("node.info/writer", port::InfoReply{bob}, as<api::NodeInfo>, {},
+         {.writable_buckets = std::make_shared<const std::vector<Bytes>>(1, "shop")});
   record("node.info/full", info, as<api::NodeInfo>, {},
          {.options = {.r = {QuorumLevel::Kind::all}, .w = {QuorumLevel::Kind::number, 2}}});
   record("node.stats/full", port::StatsReply{{{"gets", 1}, {"bytes", UINT64_MAX}}}, as<api::NodeStats>);

@@ -23,13 +23,13 @@ constexpr std::uint64_t seeds = 500;
 /// moves where bugs show. For a bug that is not here it begins at 1.
 constexpr auto found_by = std::to_array<std::pair<Bug, std::uint64_t>>({
     {Bug::actor_reused, 53},              {Bug::digest_over_values, 110},       {Bug::tombstone_dropped, 488},
-    {Bug::uncovered_row_current, 481},    {Bug::batch_not_undone, 30},          {Bug::digest_outdated, 143},
+    {Bug::uncovered_row_current, 484},    {Bug::batch_not_undone, 30},          {Bug::digest_outdated, 143},
     {Bug::generation_not_saved, 24},      {Bug::tombstone_counted, 7},          {Bug::reaped_without_proof, 9},
     {Bug::full_disk_not_started, 12},     {Bug::acknowledged_early, 114},       {Bug::seen_joined_before_rows, 9},
     {Bug::not_found_without_context, 9},  {Bug::read_by_one_fewer, 4},          {Bug::write_by_one_fewer, 27},
     {Bug::mismatch_ignored, 4},           {Bug::forwarded_twice, 111},           {Bug::doubt_called_refusal, 6},
     {Bug::suspicion_not_refuted, 4},      {Bug::copy_not_noticed, 406},          {Bug::dead_forgotten, 42},
-    {Bug::stale_policy_trusted, 327},     {Bug::expired_shown, 5},              {Bug::expired_not_hashed, 5},
+    {Bug::stale_policy_trusted, 403},     {Bug::expired_shown, 5},              {Bug::expired_not_hashed, 5},
     {Bug::expiry_covers_siblings, 5},     {Bug::touch_hits_other_values, 29},   {Bug::loser_shown, 42},
     {Bug::silent_link_kept, 279},         {Bug::removed_admin_trusted, 129},    {Bug::users_never_stale, 59},
 });

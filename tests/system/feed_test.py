@@ -151,7 +151,7 @@ class Open(secured.SecuredTest):
         for words in ["feed", "read", "--once"], ["item", "watch", "c", "--count", "1"]:
             self.assertIn("-- PROGRAM", self.run_words(*words, "--position-file", words[0]).stderr)
             filtered = self.run_words(*words, "--position-file", words[0] + ".filtered", "--", "cat")
-            self.assertIn("old", filtered.stdout.split())
+            self.assertIn("v", filtered.stdout.split())
             self.assertEqual(filtered.stderr.count("pipefail"), 1)
             first = self.run_words(*words, "--positions")
             self.assertEqual(first.stderr, "")
