@@ -102,15 +102,15 @@ void UsageMonitor::append_to(std::vector<port::Metric>& metrics) const {
   add("starling_index_capacity", "Number of index entries at which the node refuses new keys; 0 if unlimited.",
       usage_.index_capacity);
   add("starling_uptime_seconds", "Time since the node started.", usage_.uptime_seconds);
-  const auto count = [&](std::string_view name, std::string_view help, std::uint64_t value, double unit = 1) {
+  const auto counter = [&](std::string_view name, std::string_view help, std::uint64_t value, double unit = 1) {
     metrics.push_back(port::counter(name, help, static_cast<double>(value) * unit));
   };
   const storage::DiskWork& work = storage::disk_work;
-  count("starling_storage_syncs_total", "Syncs of the log to the disk.", work.syncs);
-  count("starling_storage_sync_seconds_total", "Time that these syncs took.", work.sync_nanoseconds, 1e-9);
-  count("starling_compactions_total", "Segments of the log that were compacted; 0 with SQLite.",
-        work.compacted_segments);
-  count("starling_compaction_bytes_total", "Live bytes that compaction has rewritten.", work.compacted_bytes);
+  counter("starling_storage_syncs_total", "Syncs of the log to the disk.", work.syncs);
+  counter("starling_storage_sync_seconds_total", "Time that these syncs took.", work.sync_nanoseconds, 1e-9);
+  counter("starling_compactions_total", "Segments of the log that were compacted; 0 with SQLite.",
+          work.compacted_segments);
+  counter("starling_compaction_bytes_total", "Live bytes that compaction has rewritten.", work.compacted_bytes);
 }
 
 }  // namespace starling::runtime
