@@ -34,7 +34,7 @@ OpenFile file_in_memory() { return {fdopen(memfd_create("batch", MFD_CLOEXEC), "
 /// Copies a program's output into the pipe on standard output. In `-- filter | indexer`, the changes are in there.
 bool forward_to_pipe(std::FILE* output) {
   static bool has_warned = false;
-  std::rewind(output);
+  if (std::fseek(output, 0, SEEK_SET) != 0) return false;
   std::array<char, 16 * 1024> buffer{};
   while (const std::size_t size = std::fread(buffer.data(), 1, buffer.size(), output)) {
     if (!std::exchange(has_warned, true))
