@@ -75,6 +75,7 @@ foreach name, arguments : {
     suite: ['scenarios', 'deep', 'required', further_suites.get(name, [])])
 endforeach
 
+test('an aborted join', python, args: [files('aborted_join_test.py'), kvsim], suite: ['scenarios', 'deep'], timeout: 300)
 test('saving a failure', python, args: [files('saving_test.py'), kvsim], suite: ['scenarios', 'deep', 'sim'], timeout: 900)
 
 # Failures that `kvsim --save` has recorded, with their modules.
