@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "coordinator/contexts.hpp"
+
 namespace starling::coordinator {
 
 std::uint32_t Asking::first(std::uint32_t count, const Step& step) {
@@ -60,6 +62,7 @@ void Asking::failed(std::uint32_t place, ErrorCode why) {
 }
 
 Error Asking::unavailable() const {
+  if (lacks_baseline_) return {ErrorCode::not_ready, missing_baseline_message};
   if (last_refusal_ == ErrorCode::overloaded)
     return {ErrorCode::overloaded, "a replica, or its link to this node, is at its limit: try again later"};
   std::string message =

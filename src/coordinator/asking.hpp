@@ -33,6 +33,8 @@ class Asking {
   std::optional<std::uint32_t> awaited(NodeId from) const;
   void answered(std::uint32_t place) { quorum_.yes(place); }
   void failed(std::uint32_t place, ErrorCode why);
+  /// Reports an answer that names a baseline which this node lacks, and so may be of use to another coordinator.
+  void note_missing_baseline() { lacks_baseline_ = true; }
   bool has_answered(std::uint32_t place) const { return quorum_.said_yes(place); }
 
   bool won() const { return quorum_.won(); }
@@ -50,6 +52,7 @@ class Asking {
   std::uint32_t asked_{};
   std::optional<ErrorCode> last_refusal_;
   bool rings_differ_{};
+  bool lacks_baseline_{};
 };
 
 }  // namespace starling::coordinator

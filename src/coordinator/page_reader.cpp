@@ -181,8 +181,8 @@ Progress PageReader::take(std::uint32_t place, Result<storage::ScanAnswer> page,
   }
   if (const auto added = page ? add_page(*std::move(page), step.view.ring) : std::unexpected(page.error()); !added) {
     step.out.notice_undecodable(asking.replicas()[place], added.error());
-    return failed(place, added.error().code == ErrorCode::not_ready ? ErrorCode::not_ready : ErrorCode::malformed,
-                  step);
+    if (added.error().code == ErrorCode::not_ready) asking.note_missing_baseline();
+    return failed(place, ErrorCode::malformed, step);
   }
   asking.answered(place);
   round_->places.push_back(place);

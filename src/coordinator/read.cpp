@@ -83,6 +83,7 @@ Read::Outcome Read::on_reply(NodeId from, wire::ReadReply&& reply, Step& step) {
   auto object = decode_peer_object(reply.object, step.view.baselines);
   if (!object) {
     step.out.notice_undecodable(from, object.error());
+    if (object.error().code == ErrorCode::not_ready) attempt_->full.note_missing_baseline();
     return failed(*place, object.error().code, step);
   }
   take_memory(memory, &*object);

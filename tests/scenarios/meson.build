@@ -75,7 +75,6 @@ foreach name, arguments : {
     suite: ['scenarios', 'deep', 'required', further_suites.get(name, [])])
 endforeach
 
-test('an aborted join', python, args: [files('aborted_join_test.py'), kvsim], suite: ['scenarios', 'deep'], timeout: 300)
 test('saving a failure', python, args: [files('saving_test.py'), kvsim], suite: ['scenarios', 'deep', 'sim'], timeout: 900)
 
 # Failures that `kvsim --save` has recorded, with their modules.
@@ -136,6 +135,8 @@ foreach name, arguments : {
   # A join begins in the millisecond in which a leave ends, while a watch reads through the node that has left.
   'a former member finishes its requests under a new ring': ['--seed', '1799132001443', '--ring-changes', 'never', '--data-model',
     '--maintenance', '--collections'],
+  # A join is aborted, and the members begin to use a baseline that the joiner lacks while it reads from them.
+  'a former member sends a reader to another node': ['--seed', '121305', '--feed'],
   # A restored node knows a name only from the member that had it before.
   'can-stop does not take a member for its predecessor': ['--seed', '1798940001108', '--engine', 'sqlite', '--ring-changes', 'never',
     '--maintenance', '--stop-after', '13s'],

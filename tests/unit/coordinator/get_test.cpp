@@ -252,6 +252,23 @@ TEST_CASE("bytes that are no object count as a failure and are reported with the
   CHECK(values(world) == std::vector<Bytes>{"old"});
 }
 
+TEST_CASE("a read or scan whose answers name a missing baseline sends the client to another node") {
+  const Bytes compact = "\x03" "12345678";
+  World world({second, third, stranger});
+  SUBCASE("a read") {
+    world.get("k", level(1));
+    for (const NodeId node : {second, third, stranger})
+      world.reply(node, wire::ReadReply{.request = world.sent_to<wire::ReadRequest>(node).request, .object = compact});
+  }
+  SUBCASE("a scan") {
+    world.ask(port::ScanRequest{.bucket = "b", .r = level(1)});
+    for (const NodeId node : {second, third, stranger})
+      world.reply(node, wire::ScanReply{.request = world.sent_to<wire::ScanRequest>(node).request, .absent = compact});
+  }
+  CHECK(world.failure() == ErrorCode::not_ready);
+  CHECK(world.noticed(port::NoticeKind::message_malformed) == 0);
+}
+
 TEST_CASE("an object that does not cover its own siblings is malformed") {
   World world({second, third, stranger});
   world.get("k", level(1));

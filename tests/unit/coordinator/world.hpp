@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "causal/baselines.hpp"
 #include "causal/codec.hpp"
 #include "causal/context_token.hpp"
 #include "causal/retry.hpp"
@@ -66,7 +67,9 @@ class World : public port::Peers {
   bool suspected(NodeId node) const override { return late.contains(node); }
   wire::Version speaks(NodeId) const override { return peer_version; }
   View view() const {
-    return {.ring = ring, .peers = *this, .now = now, .owed = &owed, .peer_read = peer_read, .slow_disks = &slow};
+    View view{.ring = ring, .peers = *this, .now = now, .owed = &owed, .peer_read = peer_read, .slow_disks = &slow};
+    view.baselines = &baselines;
+    return view;
   }
 
   // What the world does.
@@ -179,6 +182,7 @@ class World : public port::Peers {
   std::map<NodeId, std::uint64_t> owed;
   std::map<NodeId, Duration> slow;
   port::PeerRead peer_read;
+  causal::Baselines baselines;
   wire::Version peer_version = wire::newest_version;
   std::set<NodeId> down;
   NodeId unknown;
