@@ -29,6 +29,7 @@ namespace {
 /// The launcher measures time in its own turns, so a pause of the whole machine makes no node look frozen.
 constexpr auto launcher_turn = 100ms;
 constexpr Duration restart_delay = 2s;
+constexpr Duration storage_retry_max = 30s;
 constexpr Duration default_frozen_after = 60s;
 
 std::string describe_exit(int status) {
@@ -90,6 +91,7 @@ class Launcher {
     pid_t pid{};  ///< 0 while it does not run
     bool has_left{};
     Duration start_at{};
+    Duration delay{};  ///< before its last restart
     Board::Clock::time_point heartbeat{};
     Duration heartbeat_seen{};
 
@@ -181,8 +183,10 @@ class Launcher {
   void on_failure(Child& child, const std::string& what) {
     const auto lacks_storage = [&](const Child& one) { return board_[one.number].lacks_storage.load(); };
     if ((has_started_ || (lacks_storage(child) && !std::ranges::all_of(children_, lacks_storage))) && !stopping_) {
-      child.start_at = elapsed_ + restart_delay;
-      return log_.warning(fmt::format("node {} {}: restarting it in {} s", child.name, what, restart_delay / 1s));
+      child.delay =
+          std::clamp(2 * child.delay, restart_delay, lacks_storage(child) ? storage_retry_max : restart_delay);
+      child.start_at = elapsed_ + child.delay;
+      return log_.warning(fmt::format("node {} {}: restarting it in {} s", child.name, what, child.delay / 1s));
     }
     if (outcome_)
       outcome_ = fail(ErrorCode::unavailable, fmt::format("node {} {}: see its log above", child.name, what));
