@@ -25,6 +25,12 @@ inline std::vector<std::string_view> split_node_lines(std::string_view word) {
   return nodes;
 }
 
+/// Returns NAME for NAME and NAME.N, the names of the nodes of one launcher.
+inline std::string_view first_node_name(std::string_view name) {
+  const std::size_t dot = name.find_last_not_of("0123456789");
+  return dot != name.npos && name[dot] == '.' ? name.substr(0, dot) : name;
+}
+
 /// Returns whether `name` is the default name, HOST-PORT, of a node on `host`. The host may omit its domain.
 /// Privileged ports do not count, so that "db" does not match a node that was named "db-3".
 inline bool is_default_name_on(std::string_view name, std::string_view host) {

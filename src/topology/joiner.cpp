@@ -204,6 +204,8 @@ std::string Joiner::waiting_for() const {
   if (!at_once_)
     return "this node waits for an operator to let it join: run " + command + " on a member" +
            (config_.takes_over ? ". If it is a member that has lost its disk, it takes over its place by itself" : "");
+  if (inviters_.empty() && members_.empty() && seeds_ == std::vector{config_.peer})
+    return "this node is in no cluster, and its only seed is itself: mount its disk, or add a member to 'cluster.seeds'";
   std::string asked;
   for (const Address& seed : seeds_) asked += (asked.empty() ? "" : ", ") + to_string(seed);
   return fmt::format("this node asks to join the cluster{}; see 'kvcli cluster status' there",

@@ -313,6 +313,22 @@ TEST_CASE("stops, reconciling and replacing follow a service, whatever its machi
     const std::string id = to_string(scene.world.host(4).id());
     CHECK((scene.why_not_stop({id, "n0"}) == "" || scene.why_not_stop({id, "n2"}) == ""));
   }
+  SUBCASE("a stop of one of its nodes by id") {
+    const auto reply = scene.world.ask(0, port::CanStopRequest{{{to_string(scene.world.host(4).id()), {}}}}).value();
+    CHECK(std::get<port::CanStopReply>(reply).warnings.at(0).contains("also runs db.2"));
+  }
+  SUBCASE("after its first node has left") {
+    CHECK_FALSE(scene.say(Kind::leave, {"db"}).starts_with("refused"));
+    scene.settle();
+    REQUIRE_FALSE(is_member(4));
+    CHECK(scene.why_not_stop({"db", "m0"}) == scene.why_not_stop({"db.2", "m0"}));
+    CHECK(scene.why_not_stop({"db", "m0"}) != "");
+    CHECK(scene.say(port::ChangeRequest{.kind = Kind::reconcile}, {"m0", "m1", "db"}).starts_with("the members are"));
+  }
+  SUBCASE("replacing by a member") {
+    CHECK(scene.say(Kind::replace, {"n0", "n1"}).contains("cluster remove n0"));
+    CHECK_FALSE(scene.say(Kind::replace, {"n0", "n0"}).contains("cluster remove"));
+  }
   SUBCASE("reconciling") {
     const port::ChangeRequest request{.kind = Kind::reconcile};
     CHECK(scene.say(request, {"m0", "m1", "db"}).starts_with("the members are"));

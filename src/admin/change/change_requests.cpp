@@ -79,7 +79,7 @@ Result<std::optional<topology::Intent>> intent_of(const health::Roster& roster, 
     else if (node && roster.ring().find(*node))
       return fail(ErrorCode::invalid,
                   fmt::format("'{}' is a member already{}", name.words,
-                              request.kind == Kind::replace
+                              intent.swap && intent.go.front() != *node && roster.ring().find(intent.go.front())
                                   ? fmt::format(": 'kvcli cluster remove {}' takes the other one away",
                                                 request.nodes.front().words)
                                   : ""));

@@ -120,7 +120,11 @@ Result<NodeId> find_process(const Roster& roster, const port::NodeName& name, In
   const auto is_member = [&](NodeId node) { return roster.ring().find(node) != nullptr; };
   const auto running =
       find_node(name, known, [&](NodeId node) { return is_member(node) && roster.membership.reachable(node); });
-  return running ? running : find_node(name, known, is_member);
+  if (running) return running;
+  // Stopping a former member changes nothing, so it does not matter which one is meant.
+  const std::vector<NodeId> meant = membership::find_nodes(name, known);
+  if (!meant.empty() && std::ranges::none_of(meant, is_member)) return meant.front();
+  return find_node(name, known, is_member);
 }
 
 /// Such a member may have taken over the name of a node that is gone.
@@ -150,8 +154,17 @@ port::ClientReply judge_stop(const Roster& roster, const port::CanStopRequest& r
     const auto node = find_process(roster, name, now);
     if (!node) return port::Failure{node.error(), {}};
     if (!roster.membership.reachable(*node) && has_nameless_member(roster)) return ask_again;
+    nodes.insert(*node);
     nodes.insert_range(machines.service_of(*node, name));
-    if (nodes.size() > earlier + 1)
+    std::vector<std::string> spared;
+    for (const NodeId other : machines.service_of(*node, {}))
+      if (!nodes.contains(other)) spared.push_back(machines.name_of(other));
+    if (!spared.empty())
+      warnings.push_back(
+          fmt::format("this answer is for one node, but its kvnode also runs {}: before you stop that "
+                      "service, ask for '{}'",
+                      membership::listed(std::move(spared)), machines.name_of(*node)));
+    else if (nodes.size() > earlier + 1)
       warnings.push_back(fmt::format(
           "'{}' is a node and a machine or service, and this answer is for both; to ask for the node alone, give its "
           "id",

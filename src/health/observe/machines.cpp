@@ -9,12 +9,6 @@
 namespace starling::health {
 namespace {
 
-/// Returns NAME for NAME and NAME.N, the names of the nodes of one launcher.
-std::string_view first_node_name(std::string_view name) {
-  const std::size_t dot = name.find_last_not_of("0123456789");
-  return dot != name.npos && name[dot] == '.' ? name.substr(0, dot) : name;
-}
-
 bool share_launcher(const wire::MemberUpdate& a, const wire::MemberUpdate& b) {
   return !a.machine.empty() && a.machine == b.machine && a.name != b.name &&
          first_node_name(a.name) == first_node_name(b.name);
@@ -27,7 +21,8 @@ Machines::Machines(const Roster& roster, Instant now) {
   known_ = membership::everybody(roster.membership, joiners);
   for (const ring::Member& member : roster.ring().members()) machine_of_[member.id] = member.machine;
   for (const wire::MemberUpdate& heard : roster.membership.members())
-    if (!heard.machine.empty() && machine_of_.contains(heard.node)) machine_of_[heard.node] = heard.machine;
+    if (!heard.machine.empty())
+      (machine_of_.contains(heard.node) ? machine_of_ : former_machine_of_)[heard.node] = heard.machine;
   for (const wire::JoinAsk& ask : joiners) machine_of_[ask.node] = ask.machine;
 }
 
@@ -48,6 +43,12 @@ std::string Machines::name_of(NodeId node) const {
   return named == known_.end() ? std::string() : named->name;
 }
 
+std::string Machines::machine_of(NodeId node) const {
+  for (const auto* machines : {&machine_of_, &former_machine_of_})
+    if (const auto at = machines->find(node); at != machines->end()) return at->second;
+  return {};
+}
+
 bool Machines::is_first(NodeId node) const {
   const std::string name = name_of(node);
   const auto extends_it = [&](const membership::Named& one) { return first_node_name(one.name) == name; };
@@ -55,10 +56,10 @@ bool Machines::is_first(NodeId node) const {
 }
 
 std::vector<NodeId> Machines::service_of(NodeId node, const port::NodeName& word) const {
-  const auto machine = machine_of_.find(node);
-  if (machine == machine_of_.end() || machine->second.empty() || word.words == to_string(node)) return {node};
+  const std::string machine = machine_of(node);
+  if (machine.empty() || word.words == to_string(node)) return {node};
   const std::string own = name_of(node), first(is_first(node) ? own : first_node_name(own));
-  std::vector<NodeId> nodes = called(machine->second).nodes;
+  std::vector<NodeId> nodes = called(machine).nodes;
   std::erase_if(nodes, [&](NodeId other) {
     const std::string name = name_of(other);
     return name != first && first_node_name(name) != first;
@@ -70,7 +71,7 @@ std::optional<Machine> Machines::find_service(const port::NodeName& name) const 
   for (const NodeId node : find_nodes(name, known_)) {
     std::vector<NodeId> nodes = service_of(node, name);
     if (is_first(node) && std::ranges::any_of(nodes, [&](NodeId other) { return name_of(other) != name_of(node); }))
-      return Machine{machine_of_.at(node), std::move(nodes), true};
+      return Machine{machine_of(node), std::move(nodes), true};
   }
   return std::nullopt;
 }
@@ -104,7 +105,10 @@ std::vector<NodeId> Machines::find_wanted(const port::NodeName& name, const std:
   const auto is_on_it = [&](const port::NodeName& other) {
     return std::ranges::find_first_of(machine->nodes, find_nodes(other, known_)) != machine->nodes.end();
   };
-  if (machine->is_node_name && (!is_on_it(name) || std::ranges::count_if(list, is_on_it) > 1)) return {};
+  const auto belongs_to_it = [&](NodeId node) { return machine_of(node) == machine->name; };
+  if (machine->is_node_name &&
+      (std::ranges::none_of(find_nodes(name, known_), belongs_to_it) || std::ranges::count_if(list, is_on_it) > 1))
+    return {};
   return machine->nodes;
 }
 

@@ -32,7 +32,7 @@ class Machines {
   /// means its machine too unless the list names another node of it, so that no node is decommissioned by oversight.
   std::vector<NodeId> find_wanted(const port::NodeName& name, const std::vector<port::NodeName>& list) const;
   Machine called(std::string_view name) const;
-  /// Returns the node, and the others that its kvnode runs. A word that is the node's id means it alone.
+  /// Returns the members and joiners that the node's kvnode runs. A word that is the node's id means it alone.
   std::vector<NodeId> service_of(NodeId node, const port::NodeName& word) const;
   /// Returns whether the node bears the name of its service, and not NAME.N.
   bool is_first(NodeId node) const;
@@ -40,9 +40,11 @@ class Machines {
 
  private:
   std::optional<Machine> find_service(const port::NodeName& name) const;
+  std::string machine_of(NodeId node) const;
 
   std::vector<membership::Named> known_;
   std::map<NodeId, std::string> machine_of_;
+  std::map<NodeId, std::string> former_machine_of_;  ///< their names still stand for their services
 };
 
 Error unknown_machine(const Machine& machine);

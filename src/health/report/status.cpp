@@ -56,7 +56,7 @@ std::optional<port::Problem> problem_of(const port::MemberInfo& member, const St
       return port::Problem{membership::title(update) + " does not answer probes",
                            "wait a few seconds: it is being probed through other nodes"};
     case wire::MemberState::left:
-      return port::Problem{membership::title(update) + " was stopped", start() + "; nothing else has to be done"};
+      return port::Problem{membership::title(update) + " was stopped", start() + "; nothing else has to be done, unless its log says so"};
     case wire::MemberState::dead:
       if (update.generation == Generation{})
         return port::Problem{membership::title(update) + " has not been heard of since this node started",
@@ -95,7 +95,7 @@ std::optional<port::Problem> machine_problem(const std::string& machine, const S
   const std::string nodes = membership::listed(std::move(names));
   if (was_stopped)
     return port::Problem{fmt::format("machine '{}' was stopped, with its nodes {}", machine, nodes),
-                         "start kvnode there again; nothing else has to be done"};
+                         "start kvnode there again; nothing else has to be done, unless its log says so"};
   return port::Problem{fmt::format("machine '{}' is down, with its nodes {}", machine, nodes),
                        fmt::format("start kvnode there again; the nodes rejoin automatically. If the machine is lost "
                                    "for good: 'kvcli cluster remove {}{}'",
