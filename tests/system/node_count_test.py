@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -181,9 +182,33 @@ class NodeCount(harness.SystemTest):
         directory.symlink_to(disk)
         a.start("of 3 nodes are ready")
         self.wait_until(lambda: kvcli(a, "get", "k") == "v\n", tolerate=Exception)
-        self.assertIn("Check its disk", a.log_text())
+        self.assertIn(f"it is a link to {disk}, which does not exist. Check its disk", a.log_text())
         (self.root / "unmounted").rename(disk)
         self.wait_until(lambda: kvcli(a, "-r", "all", "get", "k") == "v\n", tolerate=Exception)
+
+    def test_the_advice_on_a_lost_disk_makes_the_service_ready(self) -> None:
+        a = self.machine("a", 3).start("3 of 3 nodes are ready")
+        a.stop()
+        shutil.rmtree(a.data / "kvnode.2")
+        (a.data / "kvnode.2").symlink_to(self.root / "lost")
+        a.start("of 3 nodes are ready")
+        self.assertRegex(a.log_text(), "run 'kvcli cluster remove' with this node's id.*, and unmount or delete that path")
+        members = json.loads(fetch(a, "/v1/cluster/status")[1])["members"]
+        lost = next(member["id"] for member in members if member["name"] not in ("a", "a.3"))
+        self.wait_until(lambda: kvcli(a, "cluster", "remove", "--wait", lost), tolerate=Exception)
+        (a.data / "kvnode.2").unlink()
+        self.wait_until(lambda: fetch(a, "/readyz")[0] == 200)
+
+    def test_can_stop_takes_the_name_of_two_former_nodes_for_their_service(self) -> None:
+        a = self.machine("a", 3).start("3 of 3 nodes are ready")
+        b = self.machine("b", 2, cluster__seeds=a.peer).start("2 of 2 nodes are ready")
+        self.wait_until(lambda: "All is well" in kvcli(a, "status"), tolerate=Exception)
+        b.stop()
+        self.wait_until(lambda: kvcli(a, "cluster", "remove", "--wait", "b"), tolerate=Exception)
+        shutil.rmtree(b.data / "starling.log")
+        b.settings["cluster.join"] = "manual"
+        b.start("nodes are ready")
+        self.wait_until(lambda: "Safe" in kvcli(a, "cluster", "can-stop", "b"), tolerate=Exception)
 
     def test_a_list_of_members_may_have_any_line_ends(self) -> None:
         a = self.machine("a", 3).start("3 of 3 nodes are ready")

@@ -25,6 +25,17 @@ dev_t device_of(const fs::path& path) {
   return file.st_dev;
 }
 
+std::string describe_unusable(const fs::path& directory, std::error_code error) {
+  std::error_code ignored;
+  const bool dangles = fs::is_symlink(directory, ignored) && !fs::exists(directory, ignored);
+  return fmt::format(
+      "cannot prepare the data directory {}: {}. Check its disk. If that is lost, run 'kvcli cluster remove' with "
+      "this node's id from 'kvcli status', and unmount or delete that path",
+      directory.native(),
+      dangles ? fmt::format("it is a link to {}, which does not exist", fs::read_symlink(directory, ignored).native())
+              : error.message());
+}
+
 }  // namespace
 
 fs::path node_directory(const fs::path& data_dir, std::uint32_t number) {
@@ -64,9 +75,7 @@ Result<> occupy_directory(const fs::path& directory) {
   std::error_code error;
   fs::create_directories(directory, error);
   if (!error) fs::remove(directory / left_mark, error);
-  if (error)
-    return fail(ErrorCode::storage_failed, fmt::format("cannot prepare the data directory {}: {}. Check its disk",
-                                                       directory.native(), error.message()));
+  if (error) return fail(ErrorCode::storage_failed, describe_unusable(directory, error));
   if (directory_number(directory) > 1)
     if (auto synced = storage::log::sync_directory(directory.parent_path()); !synced) return synced;
   return storage::log::sync_directory(directory);
