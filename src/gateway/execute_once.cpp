@@ -47,9 +47,7 @@ class IdempotentOperation final : public Task::State {
 
   void upload_value() {
     // With a request id, the upload's entry gets a hash of the value.
-    const bool is_literal =
-        key().literal_hash != 0 && !task_.gateway().access.policy().allows(ring::Feature::idempotency_spellings);
-    if (!key().is_request_id) task_.call().options.request_id = (is_literal ? key().literal_hash : key().hash) | 1;
+    if (!key().is_request_id) task_.call().options.request_id = hash_for_new_writes(task_, key()) | 1;
     task_.divert_result(
         [this](Outcome&& outcome) { task_.fail(error_before_lookup(key(), std::get<port::Failure>(outcome).error)); });
     large::begin_upload(task_, put().key, {}, [this](const large::UploadToken& token) {
@@ -67,8 +65,16 @@ class IdempotentOperation final : public Task::State {
   void begin(WriteTerms terms) {
     // The stated age does not include the time in which the value has arrived.
     if (operation_.options.retry_age_ms) operation_.options.delay_ms += (task_.gateway().now() - began_) / 1ms;
-    auto& attempt = task_.make<IdempotentWrite>(key(), std::move(terms), operation_.options,
-                                                [this](Outcome&& outcome) { task_.finish(std::move(outcome)); });
+    const bool names_upload = std::holds_alternative<op::UploadCommit>(operation_.action) && terms.upload.empty();
+    const auto finish = [this, names_upload](Outcome&& outcome) {
+      // The node cannot tell whether two uploads have the same bytes, so a new key might write them twice.
+      if (auto* conflict = std::get_if<Conflict>(&outcome); conflict && conflict->key_reused && names_upload)
+        conflict->error.message =
+            "this Idempotency-Key belongs to another upload or write, which may have stored the same value. This one "
+            "wrote nothing: read the key before you write it again";
+      task_.finish(std::move(outcome));
+    };
+    auto& attempt = task_.make<IdempotentWrite>(key(), std::move(terms), operation_.options, finish);
     attempt.begin([this, &attempt] { write(attempt); });
   }
 

@@ -111,6 +111,14 @@ class Keys(harness.SharedCluster):
             self.assertEqual(send(self.members[2], "POST", path, None, key, headers), first)
             self.assertEqual(self.send("GET", "/v1/kv/k")[0], 404)
 
+    def test_a_second_upload_with_the_same_key_is_not_told_to_take_another(self):
+        for expected in (200, 422):
+            path = urllib.parse.urlsplit(json.loads(self.send("POST", "/v2/uploads?key=k")[1])["upload"]).path
+            send(self.members[0], "PUT", path, "talk")
+            status, answer = send(self.members[1], "POST", path, None, "a")
+            self.assertEqual(status, expected)
+        self.assertIn(b"may have stored", answer)
+
     def test_simultaneous_attempts(self):
         for target, query, body in (("/v1/atomic/n", "?add=1", None), ("/v1/kv/k", "", "1")):
             with concurrent.futures.ThreadPoolExecutor(12) as pool:

@@ -37,6 +37,11 @@ Error error_before_lookup(const IdempotencyKey& key, Error error) {
   return stays ? error : doubted(error);
 }
 
+std::uint64_t hash_for_new_writes(Task& task, const IdempotencyKey& key) {
+  const bool is_one_key = task.gateway().access.policy().allows(ring::Feature::idempotency_spellings);
+  return key.literal_hash == 0 || is_one_key ? key.hash : key.literal_hash;
+}
+
 IdempotentWrite::IdempotentWrite(Task& task, const IdempotencyKey& key, WriteTerms terms, const Options& options,
                                  Then<Outcome&&> done)
     : task_(task),
@@ -151,12 +156,12 @@ void IdempotentWrite::begin(Then<> write) {
   write_ = std::move(write);
   const auto start = [this](const Records& earlier) { announce(earlier); };
   if (key_.literal_hash == 0) return read_records(start);
-  // Until the upgrade is finished, a new record goes where older members look. Earlier attempts may have used either.
-  ring::Key preferred = record_key_for(key_.literal_hash);
-  if (task_.gateway().access.policy().allows(ring::Feature::idempotency_spellings)) std::swap(preferred, record_key_);
+  // Earlier attempts may have used either hash.
+  const std::uint64_t preferred = hash_for_new_writes(task_, key_);
+  record_key_ = record_key_for(preferred == key_.hash ? key_.literal_hash : key_.hash);
   read_records([=, this](const Records& earlier) {
     if (!earlier.empty() || own_.period != 0) return start(earlier);
-    record_key_ = preferred;
+    record_key_ = record_key_for(preferred);
     read_records(start);
   });
 }

@@ -9,6 +9,10 @@
 
 namespace starling::gateway {
 
+/// Returns the hash under which a first attempt is recorded. Until the upgrade is finished, that is where older members
+/// look.
+std::uint64_t hash_for_new_writes(Task& task, const IdempotencyKey& key);
+
 /// One attempt of a write that has an idempotency key.
 ///
 /// The core applies a write once if each retry says that it is one, and how old the write is. An idempotency key says
