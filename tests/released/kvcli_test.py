@@ -6,6 +6,7 @@ import os
 import subprocess
 
 import two_releases
+from lab.ports import free_block
 from programs import VERSION
 from two_releases import RELEASED, TODAY
 
@@ -28,6 +29,15 @@ class Kvcli(two_releases.TwoReleases):
             self.use_large_values_and_backups(nodes)
         self.look_at_the_cluster()
         self.price_changes()
+
+    @only_in((0, 6))
+    def test_a_name_means_its_whole_service_to_released_nodes_too(self) -> None:
+        node = self.node("db", release=RELEASED, node__count=3, node__machine="host", cluster__partitions=16,
+                         listen__client=f"127.0.0.1:{(port := free_block())}", listen__peer=f"127.0.0.1:{port + 1}",
+                         listen__http="").start("3 of 3 nodes are ready")
+        node.client = ("127.0.0.1", port)
+        self.assertIn("Not safe", self.kvcli(TODAY, node, "cluster", "can-stop", "db", code=None))
+        self.assertIn("db, db.2 and db.3", self.kvcli(TODAY, node, "cluster", "reconcile", "--wait", "db"))
 
     def test_count_and_clear_in_a_mixed_cluster(self) -> None:
         members = self.cluster(3, release=RELEASED)

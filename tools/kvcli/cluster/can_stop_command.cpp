@@ -29,7 +29,12 @@ ExitCode can_stop(Session& session, api::Client& client, const CanStopArguments&
     if (!arguments.wait || !reason) return std::nullopt;
     return PollAgain{std::chrono::seconds(1), "Waits: " + *reason};
   };
-  const auto verdict = poll_until([&] { return client.can_stop(*nodes, arguments.allow_outage); }, judge);
+  const auto ask = [&] {
+    return with_services(client, *nodes).and_then([&](auto all) {
+      return client.can_stop(all, arguments.allow_outage);
+    });
+  };
+  const auto verdict = poll_until(ask, judge);
   if (!verdict) return report(verdict.error());
 
   if (session.settings.format == Format::json)

@@ -63,4 +63,25 @@ api::Result<std::vector<std::string>> numeric_peers(Session& session, const std:
   return numeric;
 }
 
+api::Result<std::vector<std::string>> with_services(api::Client& client, std::vector<std::string> nodes) {
+  const auto members = client.members();
+  if (!members) return std::unexpected(members.error());
+  const auto is_older = [](const api::Member& one) {
+    return one.in_ring && (one.release.starts_with("0.5.") || one.release.starts_with("0.6."));
+  };
+  if (std::ranges::none_of(*members, is_older)) return nodes;
+  const auto is_named = [given = nodes](const api::Member& one) {
+    return std::ranges::contains(given, one.name) || std::ranges::contains(given, one.peer_address);
+  };
+  for (const api::Member& first : *members) {
+    auto others = *members | std::views::filter([&](const api::Member& one) {
+      return one.in_ring && one.name != first.name && first_node_name(one.name) == first.name &&
+             one.machine == first.machine;
+    });
+    if (is_named(first) && !first.machine.empty() && std::ranges::none_of(others, is_named))
+      nodes.append_range(others | std::views::transform(&api::Member::id));
+  }
+  return nodes;
+}
+
 }  // namespace starling::cli

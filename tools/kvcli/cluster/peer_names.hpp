@@ -12,4 +12,8 @@ namespace starling::cli {
 /// numeric addresses are returned unchanged.
 api::Result<std::vector<std::string>> numeric_peers(Session& session, const std::vector<std::string>& nodes);
 
+/// Adds the other members of each service whose first node alone is named, as long as a member runs release 0.5 or 0.6.
+/// Those take the name for one node.
+api::Result<std::vector<std::string>> with_services(api::Client& client, std::vector<std::string> nodes);
+
 }  // namespace starling::cli

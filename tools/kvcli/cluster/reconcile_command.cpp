@@ -38,7 +38,9 @@ class Reconciler {
       if (!opened) return std::unexpected(opened.error());
       clients_.emplace(node, *std::move(opened));
     }
-    StepResult result = clients_.at(node).reconcile(wanted, arguments_.options);
+    api::Client& client = clients_.at(node);
+    StepResult result =
+        with_services(client, wanted).and_then([&](auto all) { return client.reconcile(all, arguments_.options); });
     // A client stays with its cluster. Only --watch goes on with a new one, once no member of the old one answers.
     const bool is_gone = !result && result.error().code == api::ErrorCode::connection_lost &&
                          result.error().outcome == api::Outcome::refused;
