@@ -28,7 +28,8 @@ class Browser:
         """`trusted_key`: a server's public key in DER, accepted without a certificate authority."""
         self.pin = base64.b64encode(hashlib.sha256(trusted_key).digest()).decode()
         self.ids = itertools.count(1)
-        self.console, self.asked = [], []
+        self.console, self.asked, self.dialogs = [], [], []
+        self.loader = None
         self.profile = tempfile.mkdtemp(prefix="starling-browser.")
         self.process, self.to, self.back = self.launch()
         target = self.call("Target.createTarget", url="about:blank")["targetId"]
@@ -60,10 +61,14 @@ class Browser:
             message += byte
         return json.loads(message)
 
-    def call(self, method, **params):
+    def send(self, method, **params):
         number = next(self.ids)
         session = {"sessionId": self.session} if hasattr(self, "session") else {}
         self.to.write(json.dumps({"id": number, "method": method, "params": params, **session}).encode() + b"\0")
+        return number
+
+    def call(self, method, **params):
+        number = self.send(method, **params)
         while (answer := self.receive()).get("id") != number:
             self.note(answer)
         if "error" in answer:
@@ -71,6 +76,8 @@ class Browser:
         return answer["result"]
 
     def note(self, event):
+        if "method" not in event:  # the answer to a command that nobody waits for
+            return
         params = event.get("params", {})
         if event["method"] == "Log.entryAdded":
             self.console.append(params["entry"]["text"])
@@ -80,6 +87,11 @@ class Browser:
             self.console.append(params["exceptionDetails"]["exception"].get("description", "an exception"))
         elif event["method"] == "Network.requestWillBeSent":
             self.asked.append(params["request"]["url"])
+        elif event["method"] == "Page.frameNavigated" and "parentId" not in params["frame"]:
+            self.loader = params["frame"]["loaderId"]
+        elif event["method"] == "Page.javascriptDialogOpening":
+            self.dialogs.append(params["type"])
+            self.send("Page.handleJavaScriptDialog", accept=True)
 
     def shape(self, width, height, dark=False):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,
@@ -88,7 +100,10 @@ class Browser:
                   features=[{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}])
 
     def open(self, url):
-        self.call("Page.navigate", url=url)
+        """Returns once the document is replaced, because a dialog can hold that up beyond the next call."""
+        result = self.call("Page.navigate", url=url)
+        while "errorText" not in result and result.get("loaderId", self.loader) != self.loader:
+            self.note(self.receive())
 
     def run(self, script):
         """What a JavaScript expression is in the page."""

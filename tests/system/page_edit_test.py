@@ -91,6 +91,19 @@ class Edits(EditTest, harness.SharedCluster):
         return sorted(one["text"].encode() if "text" in one else base64.b64decode(one["base64"])
                       for one in self.stored())
 
+    def replace(self, value, *content_type, **query):
+        self.put(value, *content_type, **query, **({} if "kind" in self.place else {"replace": "true"}))
+
+    def send(self, method, **query):
+        urllib.request.urlopen(urllib.request.Request(self.address(**query), method=method)).close()
+
+    def expire(self):
+        self.replace(b"old", ttl="1ms")
+        self.wait_until(lambda: not self.stored())
+
+    def lose_the_request(self):
+        self.page.run("beforeWrite = () => { throw new TypeError('Failed to fetch'); }")
+
     def browse(self):
         self.page.open("about:blank")
         self.page.open(f"{self.url}/#data?{urllib.parse.urlencode(self.place, quote_via=urllib.parse.quote)}")
@@ -139,7 +152,7 @@ class Edits(EditTest, harness.SharedCluster):
             self.browse()
             self.activate("Edit")
             self.fill("text", "mine")
-            self.put(b"theirs", **({} if "kind" in self.place else {"replace": "true"}))
+            self.replace(b"theirs")
             self.follow("Refresh")
             self.submit("Save", "has changed", "Nothing was written")
             self.assertEqual((self.values(), self.texts("pre")), ([b"theirs"], ["theirs"]))
@@ -261,6 +274,125 @@ class Edits(EditTest, harness.SharedCluster):
             self.submit("Send again", "Saved.")
             self.assertEqual(self.values(), [b"new"])
 
+    def test_an_expired_value_is_saved_only_with_a_new_ttl(self):
+        for _ in self.kinds():
+            self.put(b"old", ttl="10m")
+            self.browse()
+            self.activate("Edit")
+            self.fill("text", "mine")
+            self.expire()
+            self.submit("Save", "Nothing was written")
+            self.submit("Save anyway")
+            self.assertEqual((self.values(), self.page.run("byId('ttl').placeholder")), ([], ""))
+            self.fill("ttl", "1h")
+            self.submit("Save anyway", "Saved")
+            self.assertGreater(self.stored()[0]["ttl_ms"], 600_000)
+
+    def test_a_lost_request_is_not_sent_again_after_a_change(self):
+        for _ in self.kinds():
+            for change, left in ((lambda: self.send("DELETE"), []), (self.expire, []),
+                                 (lambda: self.replace(b"theirs"), [b"theirs"])):
+                self.replace(b"old")
+                self.browse()
+                self.activate("Change TTL")
+                self.fill("ttl", "30d")
+                self.lose_the_request()
+                self.submit("Save", "may or may not")
+                change()
+                self.submit("Send again", "has changed")
+                self.assertEqual(self.values(), left)
+
+    def test_a_request_that_is_sent_again_keeps_the_deadline(self):
+        for _ in self.kinds():
+            self.put(b"old", ttl="10m")
+            self.browse()
+            self.lose_the_request()
+            self.edit("new", "may or may not")
+            self.wait_until(lambda sent=self.stored()[0]["ttl_ms"]: self.stored()[0]["ttl_ms"] < sent - 3000)
+            (before,) = self.stored()
+            self.submit("Send again", "Saved.")
+            (after,) = self.stored()
+            self.assertEqual(after["text"], "new")
+            self.assertLess(after["ttl_ms"], before["ttl_ms"] + 2000)
+
+    def test_a_write_that_looks_the_same_is_a_change(self):
+        for _ in self.kinds():
+            for old, new in ((b"same", b"same"), (b"x" * 5000 + b"1", b"x" * 5000 + b"2")):
+                self.replace(old)
+                self.browse()
+                self.activate("Delete")
+                self.replace(new)
+                self.submit("Delete", "Nothing was written")
+                self.assertEqual(self.values(), [new])
+
+    def test_a_write_of_another_item_is_no_change(self):
+        self.place["collection"] = "c"
+        self.put(b"old")
+        self.browse()
+        self.put(b"other", key="k2")
+        self.edit("new", "Saved.")
+        self.assertEqual(self.values(), [b"new"])
+
+    def test_typed_text_stays_until_it_is_saved_or_cancelled(self):
+        self.put(b"old")
+        self.put(b"other", key="k2")
+        self.browse()
+        self.activate("Edit")
+        self.fill("text", "mine")
+
+        def assert_kept(button):
+            self.activate(button)
+            self.assertEqual(self.page.run("byId('text').value"), "mine")
+            self.assertIn("Save or cancel", self.text("#outcome"))
+
+        for button in ("Change TTL", "Edit", "Delete"):
+            assert_kept(button)
+        self.follow(self.bucket)
+        self.follow("k2")
+        self.assertTrue(self.page.run("byId('editor').hidden"))
+        assert_kept("Edit")
+        self.follow("k")
+        self.put(b"theirs")
+        self.submit("Save", "has changed")
+        assert_kept("Merge into this one")
+        self.submit("Save anyway", "Saved")
+        self.assertEqual(self.values(), [b"mine"])
+
+    def test_the_browser_asks_before_it_unloads_typed_text(self):
+        self.put(b"old")
+        for text, dialogs in (("", []), ("mine", ["beforeunload"])):
+            self.browse()
+            self.activate("Edit")
+            self.append(text)
+            self.page.dialogs.clear()
+            self.browse()
+            self.assertEqual(self.page.dialogs, dialogs)
+
+    def test_of_equal_siblings_the_chosen_one_keeps_its_deadline(self):
+        for more in ({}, {"collection": "c"}):
+            self.place.update(more)
+            for shown, expires in (("Expires in", True), ("Never expires", False)):
+                self.replace(b"same", ttl="10m")
+                self.put(b"same")
+                self.browse()
+                self.page.run(f"""[...document.querySelectorAll('.values li')]
+                    .find(one => one.innerText.includes('{shown}')).querySelector('button').click()""")
+                self.submit("Keep it", "Saved")
+                self.assertEqual(["ttl_ms" in one for one in self.stored()], [expires])
+
+    def test_save_anyway_keeps_the_present_type_line_ends_and_deadline(self):
+        for atomic in self.kinds():
+            self.put(b"a\r\nb", "text/csv")
+            self.browse()
+            self.activate("Edit")
+            self.fill("text", "[\n1]")
+            self.replace(b"{\n}", "application/json", ttl="10m")
+            self.submit("Save", "has changed")
+            self.submit("Save anyway", "Saved")
+            (one,) = self.stored()
+            self.assertEqual((one["text"], one.get("content_type"), "ttl_ms" in one),
+                             ("[\n1]", None if atomic else "application/json", True))
+
     def test_a_refused_ttl_can_be_corrected(self):
         self.put(b"old")
         self.browse()
@@ -282,6 +414,35 @@ class Edits(EditTest, harness.SharedCluster):
         self.assertEqual(self.page.run("byId('text').value"), "old")
         self.follow(self.bucket)
         self.assertTrue(self.page.run("byId('editor').hidden"))
+
+
+class Names(EditTest, harness.SystemTest):
+    def test_invisible_characters_are_escaped_in_every_name(self):
+        http = f"127.0.0.1:{next(harness.PORTS)}"
+        node = self.node("first", node__name="a\u200bb ", listen__http=http).start("ready:")
+        shown = r"a\xe2\x80\x8bb\x20"
+        node.call("bucket.set", " c\u200b", {"ttl_ms": 60_000})
+        self.open(f"http://{http}/")
+        self.wait_for_text("#events", f"Node '{shown}' started", r"bucket '\x20c\xe2\x80\x8b' were set")
+        for place in ("#who", "#members", "#whose", "#usage"):
+            self.assertIn(shown, self.text(place))
+            self.assertIn(r"\x20", self.texts(f"{place} .escape"))
+        self.assertIn(shown, self.page.run("document.title"))
+        text = self.page.run(r"""(async () => {
+            const [status, ring] = [await readStatus(), await ask("/v1/cluster/ring")];
+            status.members[0].machine = "machine\u200b";
+            status.waiting = [{node: "1", name: "joiner\u200b", peer: ""}];
+            status.links = [{name: "link\u200b", direction: "from", state: "down", lag_bytes: 0}];
+            status.homes = [{site: "site\u200b"}];
+            status.warnings = ["the node's zone 'zone ' and user 'two  words' lack a\u200b"];
+            showCluster(status, ring);
+            return document.body.innerText;
+        })()""")
+        self.assertNotIn("\u200b", text)
+        self.assertIn(r"the node's zone 'zone\x20' and user 'two\x20\x20words' lack", text)
+        self.page.open(f"http://{http}/#data?bucket=b&key=k")
+        self.wait_for_text("#found dl", shown)
+        self.assertNotIn("\u200b", self.page.run("document.body.textContent"))
 
 
 class OtherSite(http.server.BaseHTTPRequestHandler):

@@ -41,8 +41,22 @@ function showLargestCollections(collections) {
   show("collections-body", table({ Name: "name", Items: "amount", Size: "amount" }, rows));
 }
 
-/** @param {Status} status @param {Ring} ring */
-function showCluster(status, ring) {
+/** Returns a status whose names can go into any sentence. @param {Status} status @returns {Status} */
+function withVisibleNames(status) {
+  /** @template {{name: string}} T @param {T} one */
+  const named = (one) => ({ ...one, name: visible(one.name) });
+  return {
+    ...status,
+    members: status.members.map((member) => ({ ...named(member), machine: visible(member.machine ?? "") })),
+    waiting: status.waiting.map(named),
+    links: status.links?.map(named),
+    homes: status.homes?.map((home) => ({ ...home, site: visible(home.site) })),
+  };
+}
+
+/** @param {Status} reported @param {Ring} ring */
+function showCluster(reported, ring) {
+  const status = withVisibleNames(reported);
   const nodes = nodesOf(status, ring);
   byId("details").hidden = false;
   showVerdict(verdictOf(status, ring, nodes), findingsOf(status, nodes));
@@ -95,7 +109,7 @@ async function refreshCluster() {
 
 /** Names the node that has just answered. @param {string} name */
 function showSource(name) {
-  document.title = `${name} – Starling`;
-  show("who", name);
+  document.title = `${printable(name).textContent} – Starling`;
+  show("who", printable(name));
   show("when", `as of ${new Date().toLocaleTimeString()}`);
 }

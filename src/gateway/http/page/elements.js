@@ -5,16 +5,23 @@
 /** @typedef {{[index: number]: Child, length: number}} Children An array. JSDoc allows no direct recursion. */
 /** @typedef {Record<string, string | number | false | undefined>} Attributes */
 
+/** Encloses the escapes in a string, which get a colour of their own. No UTF-8 text has this lone surrogate. */
+const ESCAPE_MARK = "\udfff";
+
 /** @param {string} id */
 const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 
-/** @param {Element} element @param {Attributes} attributes @param {Child[]} children */
+/** @param {Element} element @param {Attributes} attributes @param {Child[]} children @returns {Element} */
 function filled(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes))
     if (value !== undefined && value !== false) element.setAttribute(name, String(value));
   for (const child of children) {
+    if (!child) continue;
     if (Array.isArray(child)) filled(element, {}, child);
-    else if (child) element.append(/** @type {Node | string} */ (child));
+    else if (typeof child === "string")
+      for (const [i, part] of child.split(new RegExp(ESCAPE_MARK, "u")).entries())
+        element.append(i % 2 === 0 ? part : html("span", { class: "escape" }, part));
+    else element.append(/** @type {Node} */ (child));
   }
   return element;
 }

@@ -43,6 +43,13 @@ async function readEntry(view) {
   return items[0];
 }
 
+/**
+ * Returns the changes of one item. Unlike a plain key, an item is read without the origins of its values.
+ * @param {View} view @param {Record<string, Name | number>} since @returns {Promise<ItemChanges>}
+ */
+const watchItem = ({ bucket, collection, key }, since) =>
+  ask(`/v2/collections/watch?${queryOf({ bucket, collection, start: key, end: `${key}%00`, keys: 1, ...since })}`);
+
 /** Returns links to the keys of other kinds, and to the collection, that have this key's name. @param {View} view */
 function namesakes(view) {
   const { bucket, key = "" } = view;
@@ -76,7 +83,7 @@ function entryFacts({ found, type, ttl_ms, version, context }, view, ring) {
   const partition = partitionOf(view, ring.partitions);
   const replicas = ring.assignment[partition].map((index) => {
     const { id, name, state } = ring.members[index];
-    return `${name || id}${state === "alive" ? "" : ` (${state})`}`;
+    return `${visible(name || id)}${state === "alive" ? "" : ` (${state})`}`;
   });
   const writers = (found && context && !version ? versionsOf(context) : []).map(({ writer, writes }) =>
     html("div", {}, "covers writer ", writerId(writer), ` up to its write ${plain.format(writes)}`),
@@ -93,20 +100,23 @@ function entryFacts({ found, type, ttl_ms, version, context }, view, ring) {
 
 /** @param {TraceStep[]} trace @param {Ring} ring */
 function traceDetails(trace, ring) {
-  const rows = trace.map(({ after_us, node, what }) => [memberName(ring.members, node), what, latency(after_us)]);
+  const rows = trace.map(({ after_us, node, what }) => [
+    memberName(ring.members, node),
+    visibleMessage(what),
+    latency(after_us),
+  ]);
   const summary = html("summary", {}, `Read in ${latency(trace.at(-1)?.after_us ?? 0)}: what each node did`);
   return html("details", {}, summary, table({ Node: "name", Step: "", After: "amount" }, rows));
 }
 
 /** @param {View} view @param {Promise<NodeInfo>} node @returns {Promise<DataScreen>} */
 async function keyScreen(view, node) {
-  const entry = await readEntry(view);
+  const position = view.collection && (await watchItem(view, { from_now: 1 }).catch(() => undefined))?.position;
+  const entry = { ...(await readEntry(view)), position };
   /** @type {Ring} */
   const ring = await ask("/v1/cluster/ring");
   const mayWrite = (await node).writable_buckets?.map(toName).includes(view.bucket ?? "") ?? true;
-  const cards = contentsOf(entry).map((content, i) =>
-    valueCard(content, entry.origins?.[i], view, mayWrite && valueActions(entry, i)),
-  );
+  const cards = contentsOf(entry).map((content, i) => valueCard(content, view, mayWrite && valueActions(entry, i)));
   const body = [
     html("h2", {}, entryHeading(entry, view)),
     !entry.found && (await namesakes(view)),

@@ -59,18 +59,18 @@ function viewAt(address) {
 const link = (view, ...children) => html("a", { href: addressOf(view) }, children);
 
 const CONTROLS = /([\p{Cc}\p{Bidi_Control}\u200b\ufeff]+)/u;
-/** Characters without a glyph, and every blank but an ordinary space inside a name. */
-const INVISIBLE = /(^ +| +$|(?:(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\ufffc])+)/u;
+/** Characters without a glyph, and every blank but a single ordinary space inside a name. */
+const INVISIBLE = /(^ +| +$| {2,}|(?:(?![ \p{Cs}])[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\u2800\ufffc])+)/u;
 
 /** Returns the pattern of the characters by which a name can differ from one that looks the same. @param {Bytes} name */
 function hiddenIn(name) {
-  if (typeof name !== "string") return /(^ +| +$|[^ -~]+)/;
+  if (typeof name !== "string") return /(^ +| +$| {2,}|[^ -~]+)/;
   // A letter with a separate accent looks like the composed letter.
   return name === name.normalize() ? INVISIBLE : new RegExp(INVISIBLE.source.replace("{Z}", "{Z}\\p{M}"), "u");
 }
 
-/** Returns a name on one line, with the bytes of its hidden characters escaped as in kvcli. @param {Bytes} bytes */
-function printable(bytes, hidden = hiddenIn(bytes)) {
+/** Returns a name with the bytes of its hidden characters escaped as in kvcli. @param {Bytes} bytes */
+function visible(bytes, hidden = hiddenIn(bytes)) {
   const isText = typeof bytes === "string";
   /** @type {Record<number, string>} */
   const short = { 9: "\\t", 10: "\\n", 13: "\\r" };
@@ -80,10 +80,16 @@ function printable(bytes, hidden = hiddenIn(bytes)) {
     const escaped = [...rawBytes(isText ? part : { base64: btoa(part) })].map(
       (byte) => short[byte] ?? `\\x${hex(byte)}`,
     );
-    return html("span", { class: "escape" }, escaped.join(""));
+    return ESCAPE_MARK + escaped.join("") + ESCAPE_MARK;
   });
-  return html("bdi", {}, shown);
+  return shown.join("");
 }
+
+/** Does the same for a node's message, which has most names in quotes. @param {string} text */
+const visibleMessage = (text) => visible(text.replace(/(?<=^|[ (])'([^']*)'/g, (_, name) => `'${visible(name)}'`));
+
+/** Returns a visible name as an element. @param {Bytes} bytes @param {RegExp} [hidden] */
+const printable = (bytes, hidden) => html("bdi", {}, visible(bytes, hidden));
 
 /** Returns a value or an input on one line. Its blanks and emoji stay as they are. @param {Bytes} bytes */
 const oneLine = (bytes) => printable(bytes, typeof bytes === "string" ? CONTROLS : undefined);

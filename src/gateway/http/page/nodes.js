@@ -7,7 +7,7 @@
  */
 
 /** @param {Member[]} members @param {string} id */
-const memberName = (members, id) => members.find((member) => member.id === id)?.name || id;
+const memberName = (members, id) => visible(members.find((member) => member.id === id)?.name || id);
 
 /** @param {Member} member */
 function toneOf({ state, disconnected }) {

@@ -52,6 +52,7 @@ async function keepClusterCurrent() {
 history.scrollRestoration = "manual";
 history.replaceState("visited", "");
 addEventListener("hashchange", onNavigation);
+addEventListener("beforeunload", (event) => hasUnsavedInput() && event.preventDefault());
 byId("search").addEventListener("submit", onSearch);
 byId("found").addEventListener("click", onAction);
 byId("editor").addEventListener("submit", onSubmit);

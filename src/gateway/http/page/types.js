@@ -51,7 +51,7 @@
 /** @typedef {{buckets: Bucket[], warning?: string}} BucketList */
 /**
  * @typedef {{size: number, text?: string, base64?: string, path?: string, truncated?: boolean, content_type?: Bytes,
- *   ttl_ms?: number}} Content
+ *   ttl_ms?: number, origin?: WriteOrigin}} Content contentsOf() adds the origin.
  */
 /** @typedef {{written_ms: number, write: number, writer: string}} WriteOrigin */
 /** @typedef {{after_us: number, node: string, what: string}} TraceStep */
@@ -60,6 +60,7 @@
  * A key of any kind. A plain key or an item has `values`, and an atomic key `value` or `elements`.
  * @typedef {{found: boolean, values?: Content[], context?: string, value?: Content | null, version?: number,
  *   ttl_ms?: number, type?: "hash" | "set" | "zset" | "list", elements?: RedisElement[], length?: number,
- *   origins?: WriteOrigin[], trace?: TraceStep[]}} Entry
+ *   origins?: WriteOrigin[], trace?: TraceStep[], position?: string}} Entry keyScreen() adds an item's position.
  */
 /** @typedef {{items: (Entry & {key: Bytes})[], after: string}} EntryPage */
+/** @typedef {{items: Entry[], position: string, more: boolean}} ItemChanges */

@@ -15,8 +15,9 @@ const REDIS_TYPES = {
 /** The addresses of the files that the present view offers. @type {string[]} */
 const offeredFiles = [];
 
-/** Returns the values of a key of any kind, each with its TTL. @param {Entry} entry @returns {Content[]} */
-const contentsOf = ({ values, value, ttl_ms }) => values ?? (value ? [{ ...value, ttl_ms }] : []);
+/** Returns the values of a key of any kind, each with its TTL and origin. @param {Entry} entry @returns {Content[]} */
+const contentsOf = ({ values, origins, value, ttl_ms }) =>
+  values?.map((one, i) => ({ ...one, origin: origins?.[i] })) ?? (value ? [{ ...value, ttl_ms }] : []);
 
 /** Returns the time until all values have expired, or 0 for never. @param {Content[]} contents */
 function longestTtl(contents) {
@@ -63,9 +64,9 @@ function saveLink(content, { key = "" }) {
   return html("a", { href, download: printable(fromName(key)).textContent ?? "value" }, `Save its ${sized(size)}`);
 }
 
-/** @param {Content} content @param {WriteOrigin | undefined} origin @param {View} view @param {Child} buttons */
-function valueCard(content, origin, view, buttons) {
-  const { path, base64, size, truncated, content_type: type } = content;
+/** @param {Content} content @param {View} view @param {Child} buttons */
+function valueCard(content, view, buttons) {
+  const { path, base64, size, truncated, origin, content_type: type } = content;
   const text = base64
     ? Array.from(rawBytes({ base64: base64.slice(0, CHARACTERS_SHOWN) }), hex).join(" ")
     : (content.text ?? "");

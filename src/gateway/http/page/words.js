@@ -21,7 +21,8 @@ const withVerb = (nodes, singular, plural) =>
   `${listed(nodes.map((node) => node.name))} ${nodes.length === 1 ? singular : plural}`;
 
 /** Makes a sentence of a node's message. @param {string} text */
-const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[^.!?]$/.test(text) ? "." : "");
+const sentence = (text) =>
+  visibleMessage(text).replace(/^./u, (first) => first.toUpperCase()) + (/[^.!?]$/.test(text) ? "." : "");
 
 /** Returns "812 B", "3.4 kB" or "20 GB". @param {number} bytes */
 function sized(bytes) {

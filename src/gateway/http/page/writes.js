@@ -8,23 +8,25 @@
  * @property {keyof typeof ACTIONS} action
  * @property {View} view
  * @property {Entry} seen the state that the change replaces
- * @property {Content} [content] the value that it starts from; a delete has none
+ * @property {Content} [content] the value whose type, line ends and deadline it keeps; a delete has none
+ * @property {number} index of that value in `seen`, or -1 if it is not there
  * @property {Write} [inDoubt] a request with an unknown outcome
  */
-/** @typedef {{path: string, options: RequestInit}} Write */
+/** @typedef {{path: string, options: RequestInit & {body?: Uint8Array}, firstSent: number}} Write */
 
 const CONTENT_TYPE_BYTES_MAX = 4096; // proxies refuse long headers
 
 /** Returns a value's content type as a header, which has one character for each byte. @param {Content} content */
 const typeHeader = ({ content_type = "" }) => String.fromCharCode(...rawBytes(content_type));
 
-/** Returns whether the page has all bytes of a value, and a put would keep its type. @param {Content} content */
-function isRewritable(content) {
+/** Returns whether a put would keep a value's content type. @param {Content} content */
+function keepsType(content) {
   const type = typeHeader(content);
-  const keepsType =
-    type.length <= CONTENT_TYPE_BYTES_MAX && !/^[ \t]|[ \t]$|^application\/x-www-form-urlencoded/.test(type);
-  return keepsType && !content.truncated && !content.path;
+  return type.length <= CONTENT_TYPE_BYTES_MAX && !/^[ \t]|[ \t]$|^application\/x-www-form-urlencoded/.test(type);
 }
+
+/** Returns whether the page can write a value again exactly. @param {Content} content */
+const isRewritable = (content) => keepsType(content) && !content.truncated && !content.path;
 
 /** Returns the line end of a text, or undefined if it has several kinds. @param {string} text */
 function lineEndOf(text) {
@@ -35,25 +37,47 @@ function lineEndOf(text) {
 /** Returns whether a value survives a text area, which turns every line end into LF. @param {Content} content */
 const isEditable = ({ text }) => text !== undefined && text.length <= CHARACTERS_SHOWN && Boolean(lineEndOf(text));
 
-/** Returns a string that is equal for equal values, or for equal previews of them. @param {Content} content */
-const identityOf = ({ size, text, base64, content_type }) => JSON.stringify([size, text, base64, content_type]);
+/** Returns a string that is equal for two reads of one value. @param {Content} content */
+const identityOf = ({ size, text, base64, content_type, origin }) =>
+  JSON.stringify([size, text, base64, content_type, origin]);
 
-/** Compares two reads of a key. Their contexts differ whenever another key of the partition was written. */
-function isUnchanged(/** @type {Entry} */ seen, /** @type {Entry} */ present) {
+/** Returns whether nobody has written a draft's key since its read. @param {Draft} draft @param {Entry} present */
+async function isUnchanged({ view, seen }, present) {
   /** @param {Entry} entry */
-  const values = (entry) => contentsOf(entry).map(identityOf).sort().join();
-  return seen.version === present.version && values(seen) === values(present);
+  const values = (entry) => contentsOf(entry).map(identityOf).join();
+  if (seen.version !== present.version || values(seen) !== values(present)) return false;
+  if (!view.collection || !seen.found || seen.version || seen.context === present.context) return true;
+  // Any write to the partition changes a context, so only a watch can tell whether this item was written.
+  if (!seen.position) return false;
+  const { items, more } = await watchItem(view, { position: toName(seen.position), timeout: "1s" }).catch((error) => {
+    if (error.errorName !== "POSITION_EXPIRED") throw error;
+    return { items: [], more: true };
+  });
+  return items.length === 0 && !more;
+}
+
+/** Returns whether a key looks as it would after a write. @param {Entry} entry @param {Write} write */
+function showsResult(entry, { options: { body } }) {
+  if (!body) return !entry.found;
+  const [only, other] = contentsOf(entry);
+  return !other && only?.size === body.length && bytesOf(only).every((byte, i) => byte === body[i]);
 }
 
 /**
- * Returns the parameters that keep a value's deadline. If that value is gone, they keep the key's.
- * @param {Content} content @param {Entry} present
+ * Makes a draft replace a later state of its key. If its own value is gone, it continues the longest-lived one.
+ * @param {Draft} draft @param {View} view @param {Entry} seen
  */
-function keptTtl(content, present) {
-  if (!present.found) return {};
-  if (present.version) return { keep_ttl: 1 };
-  const same = contentsOf(present).filter((other) => identityOf(other) === identityOf(content));
-  const ms = longestTtl(same.length > 0 ? same : contentsOf(present));
+function rebase(draft, view, seen) {
+  const contents = contentsOf(seen);
+  const own = contents.findIndex((one) => draft.content && identityOf(one) === identityOf(draft.content));
+  const index = own >= 0 ? own : contents.findIndex((one) => (one.ttl_ms ?? 0) === longestTtl(contents));
+  Object.assign(draft, { view, seen, index, content: contents[index] ?? draft.content });
+}
+
+/** Returns the parameters that keep a value's deadline. @param {Entry} entry @param {number} index */
+function keptTtl(entry, index) {
+  if (entry.version) return { keep_ttl: 1 };
+  const ms = contentsOf(entry)[index]?.ttl_ms;
   return { ttl: ms ? `${ms}ms` : "never" };
 }
 
@@ -62,7 +86,7 @@ function keptTtl(content, present) {
  * @param {Draft} draft @param {Entry} present @param {string} text @param {string} ttl empty to keep the deadline
  * @returns {Write}
  */
-function writeOf({ action, view, seen, content }, present, text, ttl) {
+function writeOf({ action, view, seen, content, index }, present, text, ttl) {
   const { bucket, collection, key } = view;
   const isAtomic = seen.version !== undefined;
   const headers = new Headers({
@@ -71,7 +95,8 @@ function writeOf({ action, view, seen, content }, present, text, ttl) {
     ...(isAtomic ? { "If-Match": `"${seen.version}"` } : { "Starling-Context": String(seen.context) }),
   });
   const path = `${(isAtomic ? KINDS.atomic : kindOf(view)).path}/-?${queryOf({ bucket, collection, key })}`;
-  if (!content) return { path, options: { method: "DELETE", headers } };
+  const firstSent = Date.now();
+  if (!content) return { path, options: { method: "DELETE", headers }, firstSent };
 
   if (content.content_type) headers.set("Content-Type", typeHeader(content));
   const body = ACTIONS[action].hasText
@@ -80,9 +105,9 @@ function writeOf({ action, view, seen, content }, present, text, ttl) {
   // Without replace=false, a bucket whose conflicts are "latest" would drop a concurrent write.
   const terms = {
     replace: isAtomic ? undefined : "false",
-    ...(ttl ? { ttl: toName(ttl) } : keptTtl(content, present)),
+    ...(ttl ? { ttl: toName(ttl) } : keptTtl(present, index)),
   };
-  return { path: `${path}&${queryOf(terms)}`, options: { method: "PUT", headers, body } };
+  return { path: `${path}&${queryOf(terms)}`, options: { method: "PUT", headers, body }, firstSent };
 }
 
 /** Returns whether a write that failed with this error may have been applied. @param {unknown} error */
