@@ -16,7 +16,7 @@ class Call:
         self.attempt_timeout = attempt_timeout
         self.on_done: Optional[Callable[[Call], None]] = None
         self.cancelled = False  # the caller has stopped waiting: no further attempt starts
-        self.started = 0.0
+        self.started = self.deadline = 0.0  # the dispatcher sets both
         self.node: Optional[Node] = None  # of the attempt in flight
         self.attempt_started = 0.0
         self.tried: List[Node] = []  # the node of each failed attempt
@@ -28,10 +28,6 @@ class Call:
         self.error: Optional[Error] = None
         self.elapsed = 0.0
         self.done = False
-
-    @property
-    def deadline(self) -> float:
-        return self.started + self.timeout
 
     def latest_start(self, node: Node) -> float:
         """Returns when the call loses its place in the queue. A write in doubt loses nothing by a late attempt."""
@@ -61,7 +57,7 @@ class Call:
         """Encodes the next attempt. With its age, replicas can tell if they may have forgotten the write."""
         assert self.node
         request = self.request
-        if self.is_retry and request.retry is Retry.BY_REQUEST_ID:
+        if request.retry is Retry.BY_REQUEST_ID and self.is_retry:
             request = request.with_retry_age(now - self.first_sent, self.node.features)
         return request.message(msgid)
 

@@ -73,6 +73,7 @@ class Dispatcher:
 
     def start(self, call: Call, now: float) -> None:
         call.started = call.started or now
+        call.deadline = call.started + call.timeout
         if len(call.request.params) > protocol.REQUEST_BYTES_MAX:
             megabytes = protocol.REQUEST_BYTES_MAX >> 20
             return call.finish(now, error=Refused("INVALID", f"a request has at most {megabytes} MiB: use upload()"))
@@ -162,7 +163,7 @@ class Dispatcher:
         """Drops, expires or sends a call that has no attempt in flight."""
         if call.cancelled:
             del self._calls[msgid]
-        elif now >= call.deadline or self._is_rejected_everywhere(call):
+        elif now >= call.deadline or not self._router.is_connected and self._is_rejected_everywhere(call):
             self._calls.pop(msgid).finish(now, error=self._final_error(call))
         elif now >= call.retry_at and (node := self._choose(call, now)):
             if call.request.features and not set(call.request.features).issubset(node.features):
@@ -184,7 +185,11 @@ class Dispatcher:
 
     def _admit(self, msgid: int, call: Call, node: Node, now: float) -> bool:
         """Returns whether the call may go to the node now. Otherwise the call waits, or has ended."""
-        window, latest = node.window, call.latest_start(node)
+        window = node.window
+        if window.has_space and not call.is_held and not call.error:  # the usual first attempt
+            window.in_flight.add(msgid)
+            return True
+        latest = call.latest_start(node)
         last = call.deadline - call.timeout / 10 if call.is_read else latest
         is_late = call.is_held and now >= (latest if window.waiting else last)
         call.is_held = False
@@ -295,7 +300,7 @@ class Dispatcher:
             login = self._cluster.login
             note = f"; {login.problem}" if login and login.problem else ""
             return Unauthenticated("UNAUTHENTICATED", f"cannot log in to any node: {problems}{note}")
-        if call.error and (call.error.name != "CONNECTION_LOST" or self._is_connected()):
+        if call.error and (call.error.name != "CONNECTION_LOST" or self._router.is_connected):
             return call.error
         for node in self._router.nodes.values():
             if node.busy and node.problem:
@@ -304,11 +309,8 @@ class Dispatcher:
 
     # Connections.
 
-    def _is_connected(self) -> bool:
-        return any(node.usable for node in self._router.nodes.values())
-
     def _is_locked_out(self) -> bool:
-        return not self._is_connected() and any(node.rejected for node in self._router.nodes.values())
+        return not self._router.is_connected and any(node.rejected for node in self._router.nodes.values())
 
     def _check_alive(self, node: Node, now: float) -> None:
         """Pings a silent node, and disconnects it if it is frozen. Waiting calls reveal nothing about their node."""
@@ -359,7 +361,7 @@ class Dispatcher:
         self._cluster.refresh_at = min(self._cluster.refresh_at, now + _RING_REFRESH_SOON)
 
     def _refresh_ring_if_due(self, now: float) -> None:
-        if now < self._cluster.refresh_at or self._refreshing or not self._is_connected():
+        if now < self._cluster.refresh_at or self._refreshing or not self._router.is_connected:
             return
         self._refreshing, self._ring_requested = True, now
         self._cluster.refresh_at = now + _RING_REFRESH_SOON

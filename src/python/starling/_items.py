@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import functools
 from typing import Any, Dict, Optional, Tuple
 
 from . import _protocol as protocol
 from ._arguments import check_integer, check_options, check_token, to_bytes
 from ._errors import Error, InDoubt
 from ._operations import Operations, Steps, Text, pair_of
-from ._protocol import Item, Request
+from ._protocol import Item
 from ._values import Page
 
 #: The checked options that choose the items of a request, and their form.
@@ -20,12 +21,13 @@ _NAMES_BYTES_MAX = 4096
 class ItemOperations(Operations):
     """Applies the operations of plain keys to the items of `options.collection`."""
 
-    def build(self, method: str, node_ms: int, /, *params: object, **options: object) -> Request:
+    def builder(self, method: str, node_ms: int, /, **options: object) -> protocol.Builder:
         if method.startswith("atomic."):  # these name the collection in an option
-            return super().build(method, node_ms, *params, **options)
+            return super().builder(method, node_ms, **options)
         for option in ("large", "other_kind"):  # items have neither uploads nor atomic namesakes
             options.pop(option, None)
-        return super().build(method.replace("kv.", "item."), node_ms, self.options.collection, *params, **options)
+        build = super().builder(method.replace("kv.", "item."), node_ms, **options)
+        return functools.partial(build, self.options.collection)
 
     def exists(self, key: Text) -> Steps[bool]:
         return bool((yield from self.read(key)).values)

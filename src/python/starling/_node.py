@@ -41,8 +41,8 @@ class WriteLatency:
 
     def estimate(self, now: float) -> float:
         """Returns seconds, 0 if unknown. A write in flight counts with its age, so a stall shows before it ends."""
-        oldest = next(iter(self._in_flight.values()), now)
-        return max(self._average if now < self._expires else 0.0, now - oldest)
+        average = self._average if now < self._expires else 0.0
+        return max(average, now - next(iter(self._in_flight.values()))) if self._in_flight else average
 
 
 class Node:

@@ -79,6 +79,7 @@ class Operations:
     def __init__(self, options: Options, attempt_timeout: float) -> None:
         self.options = options
         self.attempt_timeout = attempt_timeout
+        self._cached_reader: Optional[Tuple[protocol.Builder, _Budget]] = None
 
     def with_options(self, **changed: Any) -> Operations:
         """Returns a copy with other options. None keeps an option as it is."""
@@ -93,7 +94,10 @@ class Operations:
         return self.with_options(**changed)
 
     def build(self, method: str, node_ms: int, /, *params: object, **options: object) -> Request:
-        return protocol.request(method, self.options, node_ms, *params, **options)
+        return self.builder(method, node_ms, **options)(*params)
+
+    def builder(self, method: str, node_ms: int, /, **options: object) -> protocol.Builder:
+        return protocol.builder(method, self.options, node_ms, **options)
 
     def _budget(self) -> _Budget:
         return _Budget(self.options, self.attempt_timeout)
@@ -117,24 +121,31 @@ class Operations:
         yield calls
         return calls[0].outcome()
 
-    def _read(self, key: bytes, budget: _Budget, for_write: bool = True, other_kind: bool = False) -> Steps[Reading]:
-        request = self._read_request(key, budget, for_write, other_kind)
+    def _read(self, key: bytes, budget: _Budget, other_kind: bool = False) -> Steps[Reading]:
+        """Reads before a write."""
+        request = self._reader_for_write(budget, other_kind)(key)
         return protocol.reading_of((yield from self._request(request, budget)))
 
-    def _read_request(self, key: bytes, budget: _Budget, for_write: bool, other_kind: bool = False) -> Request:
-        """Builds a read. Before a write it falls back from a quorum to as few replicas as the write needs."""
+    def _reader(self) -> Tuple[protocol.Builder, _Budget]:
+        """Returns the builder and the budget of a read on its own. Calls share the budget, so none may spend it."""
+        if not self._cached_reader:
+            budget = self._budget()
+            self._cached_reader = self.builder("kv.get", budget.node_ms, large=True), budget
+        return self._cached_reader
+
+    def _reader_for_write(self, budget: _Budget, other_kind: bool) -> protocol.Builder:
+        """Returns the builder of a read that falls back from a quorum to as few replicas as the write needs."""
         options = self.options
         level = "one" if options.sloppy else options.w
         if level not in _LEVELS:
             level = None  # the write refuses it, under the name that the caller used
-        falls_back = for_write and options.r is None and level not in (None, "quorum", "all")
+        falls_back = options.r is None and level not in (None, "quorum", "all")
         node_ms = protocol.node_timeout_ms(min(budget.attempt, budget.left / 3)) if falls_back else budget.node_ms
-        request = self.build("kv.get", node_ms, key, large=True, other_kind=other_kind or None,
-                             for_write=(level or True) if for_write else None)
+        read = self.builder("kv.get", node_ms, large=True, other_kind=other_kind or None, for_write=level or True)
         if not falls_back:
-            return request
-        fallback = self.build("kv.get", node_ms, key, large=True, r=level)
-        return request._replace(fallback_params=fallback.params)
+            return read
+        fallback = self.builder("kv.get", node_ms, large=True, r=level)
+        return lambda key: read(key)._replace(fallback_params=fallback(key).params)
 
     def _write(self, key: bytes, value: Optional[bytes], context: bytes, budget: _Budget,
                request_id: int = 0) -> Steps[Written]:
@@ -151,10 +162,16 @@ class Operations:
     # One key.
 
     def read(self, key: Text, for_write: bool = False) -> Steps[Reading]:
-        return self._read(to_bytes(key), self._budget(), for_write)
+        return self._read(to_bytes(key), self._budget()) if for_write else self._read_alone(key, protocol.reading_of)
+
+    def _read_alone(self, key: Text, decode: Callable[[Any], U]) -> Steps[U]:
+        build, budget = self._reader()
+        calls = [budget.call(build(to_bytes(key)))]
+        yield calls
+        return decode(calls[0].outcome())
 
     def get(self, key: Text, default: T) -> Steps[Union[Found, T]]:
-        found = found_of((yield from self.read(key)))
+        found = yield from self._read_alone(key, protocol.found_in)
         return default if found is None else found
 
     def get_existing(self, key: Text) -> Steps[Found]:
@@ -288,10 +305,11 @@ class Operations:
                     failed[key] = error
         return done
 
-    def _read_all(self, keys: Iterable[K], failed: Dict[K, Error], for_write: bool = True, other_kind: bool = False,
-                  ) -> Steps[Dict[K, Reading]]:
+    def _read_all(self, keys: Iterable[K], failed: Dict[K, Error], other_kind: bool = False) -> Steps[Dict[K, Reading]]:
+        """Reads before a write."""
         budget = self._budget()
-        requests = {key: self._read_request(to_bytes(key), budget, for_write, other_kind) for key in check_keys(keys)}
+        build = self._reader_for_write(budget, other_kind)
+        requests = {key: build(to_bytes(key)) for key in check_keys(keys)}
         return (yield from self._request_all(requests, failed, protocol.reading_of, budget))
 
     def _write_all(self, values: Mapping[K, Optional[bytes]], contexts: Mapping[K, bytes], failed: Dict[K, Error],
@@ -304,8 +322,9 @@ class Operations:
 
     def mget(self, keys: Iterable[K]) -> Steps[Dict[K, Optional[Found]]]:
         failed: Dict[K, Error] = {}
-        readings = yield from self._read_all(keys, failed, for_write=False)
-        return _batch_result(failed, {key: found_of(reading) for key, reading in readings.items()})
+        build, budget = self._reader()
+        requests = {key: build(to_bytes(key)) for key in check_keys(keys)}
+        return _batch_result(failed, (yield from self._request_all(requests, failed, protocol.found_in, budget)))
 
     def mput(self, values: Mapping[K, Text], seen: SeenAll[K]) -> Steps[Dict[K, Written]]:
         if not hasattr(values, "items"):

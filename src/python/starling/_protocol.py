@@ -12,7 +12,7 @@ from ._arguments import to_bytes
 from ._errors import malformed
 from ._placement import atomic_token_of, collection_token_of, token_of
 from ._table import FEATURES, METHODS
-from ._values import Atomic, BucketSize, BucketSizes, Counter, Large, Reading, Written, found_of
+from ._values import Atomic, BucketSize, BucketSizes, Counter, Found, Large, Reading, Value, Written, found_of
 from ._xxh3 import xxh3_64
 
 Level = Union[int, str]
@@ -130,6 +130,9 @@ class Request(NamedTuple):
         return self._replace(params=pack([*params, {**options, "retry_age_ms": max(round(seconds * 1000), 0)}]))
 
 
+Builder = Callable[..., Request]
+
+
 def pack(value: object) -> bytes:
     packed: bytes = msgpack.Packer().pack(value)
     return packed
@@ -151,7 +154,11 @@ def node_timeout_ms(attempt_timeout: float) -> int:
 
 
 def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: Any, **own: Any) -> Request:
-    """Builds a request as the method table says, with its `own` options and the `defaults` that the method takes."""
+    return builder(name, defaults, node_ms, **own)(*params)
+
+
+def builder(name: str, defaults: Options, node_ms: Optional[int], /, **own: Any) -> Builder:
+    """Returns a function from parameters to a request, with its `own` options and the `defaults` that it takes."""
     method, bucket = METHODS[name], defaults.bucket
     assert own.keys() <= method.options.keys(), f"{name} lacks one of the options {list(own)}"
     request_id, context = own.get("request_id", 0), own.get("context", b"")
@@ -169,17 +176,22 @@ def request(name: str, defaults: Options, node_ms: Optional[int], /, *params: An
             options[option] = value
             if option in FEATURES and value:
                 features += (FEATURES[option],)
-    is_atomic, token = method.target == "proposer", None
-    if is_atomic:
-        collection = defaults.collection
-        token = collection_token_of(bucket, collection) if collection else atomic_token_of(bucket, params[0])
-        if isinstance(request_id, SentId) and request_id.session_id:
-            options["request_id"] = request_id.session_id
-    elif method.target == "replica":
-        token = (collection_token_of if is_item else token_of)(bucket, params[0])
-    return Request(name, pack([*params, options]), _RETRIES[method.effect], token, method.target, request_id, context,
-                   features, ignores_zone=is_atomic,
-                   renews_lease=is_atomic and bool(options.get("if_version") and options.get("ttl_ms")))
+    retry, target, collection = _RETRIES[method.effect], method.target, defaults.collection
+    is_atomic = target == "proposer"
+    if is_atomic and isinstance(request_id, SentId) and request_id.session_id:
+        options["request_id"] = request_id.session_id
+    renews_lease = is_atomic and bool(options.get("if_version") and options.get("ttl_ms"))
+
+    def build(*params: Any) -> Request:
+        token = None
+        if is_atomic:
+            token = collection_token_of(bucket, collection) if collection else atomic_token_of(bucket, params[0])
+        elif target == "replica":
+            token = (collection_token_of if is_item else token_of)(bucket, params[0])
+        return Request(name, pack((*params, options)), retry, token, target, request_id, context, features,
+                       ignores_zone=is_atomic, renews_lease=renews_lease)
+
+    return build
 
 
 def raw(name: str, params: Tuple[Any, ...] = ()) -> Request:
@@ -233,7 +245,7 @@ class Responses:
                 continue  # a notification
             if len(message) != 4 or message[0] != 1 or not isinstance(message[1], int):
                 raise ProtocolError("its message is not a MessagePack-RPC response")
-            responses.append(Response(*message[1:]))
+            responses.append(Response(message[1], message[2], message[3]))
         return responses
 
 
@@ -268,6 +280,17 @@ def reading_of(result: Dict[str, Any]) -> Reading:
     reading.version = result.get("item_version")
     reading.other_kind = "other_kind" in result
     return reading
+
+
+@checked
+def found_in(result: Dict[str, Any]) -> Optional[Found]:
+    """Returns found_of(reading_of(result)), and skips the Reading for the usual result, one small value."""
+    values, context = result["values"], result["context"]
+    if len(values) != 1 or "large" in result or type(values[0]) is not bytes or type(context) is not bytes:
+        return found_of(reading_of(result))
+    value = Value(values[0], context)
+    value.version, value.ttl = result.get("item_version"), _ttl_of(result)
+    return value
 
 
 @checked
@@ -323,7 +346,7 @@ def item_of(item: Mapping[str, Any]) -> Item:
     key = to_bytes(item["key"])
     if "version" in item:
         return Item(key, atomic_of(item))
-    return Item(key, found_of(reading_of({"values": (), "context": b"", **item})), to_bytes(item.get("collection", "")))
+    return Item(key, found_in({"values": (), "context": b"", **item}), to_bytes(item.get("collection", "")))
 
 
 @checked

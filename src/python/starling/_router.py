@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import logging
 import os
-from typing import Dict, Iterable, List, Optional, Set, Union
+from typing import Dict, Iterable, List, Optional, Set, Tuple, Union
 
 from ._arguments import TEXT, to_bytes
 from ._login import LoginSource
 from ._node import Address, Node, State, parse_address, parse_addresses
-from ._placement import Member, Ring
+from ._placement import Member, Ring, partition_of
 from ._protocol import Request
 
 Addresses = Union[str, Iterable[str]]
@@ -55,14 +55,19 @@ class Router:
         self.nodes = {address: Node(address, is_seed=True) for address in cluster.seeds}
         self._seeds = list(self.nodes.values())
         self._by_member: Dict[Member, Optional[Node]] = {}
+        self._ring = cluster.ring  # of _by_partition; other sessions replace the cluster's
+        self._by_partition: Dict[Tuple[int, bool], List[Node]] = {}  # with and without a preference for the zone
         self._round_robin = 0
+        self.is_connected = False  # to any node
 
     def connections_changed(self) -> None:
-        """Clears the cache, and forgets failed nodes whose address has left the ring."""
+        """Clears the caches, and forgets failed nodes whose address has left the ring."""
         self._by_member.clear()
+        self._by_partition.clear()
         addresses = {member.address for member in self._cluster.ring.members}
         self.nodes = {address: node for address, node in self.nodes.items()
                       if node.is_seed or node.state is not State.CLOSED or str(node) in addresses}
+        self.is_connected = any(node.usable for node in self.nodes.values())
 
     def admit(self, node: Node) -> bool:
         """Returns whether a node that has answered hello is in the client's cluster, which the first one decides.
@@ -88,10 +93,18 @@ class Router:
         """Returns the preference list of the request's key, with near replicas first and slow ones last."""
         if request.token is None:
             return []
-        members = self._cluster.ring.replicas_of(request.token)
-        if self._cluster.prefers_zone(request):  # between distant zones, a slow write is no sign of a slow disk
-            return self._nodes_of(sorted(members, key=lambda member: (member.slow_disk, not self._is_near(member))))
-        nodes = self._nodes_of(members)
+        ring, prefers_zone = self._cluster.ring, self._cluster.prefers_zone(request)
+        if ring is not self._ring:
+            self._ring, self._by_partition = ring, {}
+        place = partition_of(request.token, len(ring.assignment)), prefers_zone
+        if place not in self._by_partition:
+            members = ring.replicas_of(request.token)
+            if prefers_zone:
+                members.sort(key=lambda member: (member.slow_disk, not self._is_near(member)))
+            self._by_partition[place] = self._nodes_of(members)
+        nodes = self._by_partition[place]
+        if prefers_zone:  # between distant zones, a slow write is no sign of a slow disk
+            return nodes
         if nodes and nodes[0].usable and nodes[0].write_latency.estimate(now) <= _SLOW_MARGIN:
             return nodes
         fastest = min((node.write_latency.estimate(now) for node in nodes if not node.failures), default=0.0)

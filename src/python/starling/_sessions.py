@@ -9,6 +9,7 @@ operations on lists and dicts, which are atomic.
 from __future__ import annotations
 
 import asyncio
+import functools
 import os
 import selectors
 import socket
@@ -85,25 +86,28 @@ class ThreadSession(Session):
 
     def run(self, calls: List[Call]) -> None:
         """Returns when all calls are done or the session is retired."""
-        semaphore = threading.Lock()
-        semaphore.acquire()
-        waiter = _Waiter(calls, lambda: _release(semaphore))
+        waiter = _Waiter(calls, lambda: None)
         try:
             self._waiters[waiter] = None
             self._sockets.inbox.extend(calls)
-            self._wait(waiter, semaphore)
+            self._wait(waiter)
             self._leave(waiter)  # not in a finally clause, where an exception would cut it short
         except BaseException:
             _cancel(calls)
             self._leave(waiter)
             raise
 
-    def _wait(self, waiter: _Waiter, semaphore: threading.Lock) -> None:
-        sockets, stalled_checks = self._sockets, 0
+    def _wait(self, waiter: _Waiter) -> None:
+        sockets, semaphore, stalled_checks = self._sockets, None, 0
         while waiter.remaining and self.usable:
             if self._roles.setdefault("leader", waiter) is waiter:
                 sockets.poll(sockets.poll_interval)
                 continue
+            if not semaphore:  # only a follower needs one
+                semaphore = threading.Lock()
+                semaphore.acquire()
+                waiter.wake = functools.partial(_release, semaphore)
+                continue  # an earlier wake() was lost
             if sockets.inbox:
                 _try_io(self._wakeup[1].send, b"!")
             polls = sockets.polls

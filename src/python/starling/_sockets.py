@@ -56,6 +56,7 @@ class Sockets:
         self._cluster = cluster
         self._dispatcher = Dispatcher(cluster)
         self._connections: Dict[Node, _Connection] = {}
+        self._resolving = False  # the name of some node may still be unknown
         self._updating = False
         self._tick_at = 0.0
 
@@ -64,7 +65,7 @@ class Sockets:
         """Returns how long the next poll() may be delayed while no socket is ready."""
         if self.inbox:
             return 0.0
-        if not all(connection.socket for connection in self._connections.values()):
+        if self._resolving:
             return 0.001
         return self._dispatcher.tick_interval(time.monotonic())
 
@@ -87,12 +88,8 @@ class Sockets:
                 self._finish_connect(key.data, now)
             elif ready & selectors.EVENT_READ:
                 self._read(key.data, now)
-        for connection in list(self._connections.values()):
-            if connection.socket is None:
-                self._dispatcher.resolving(connection.node, now)
-                if connection.addresses is not None:
-                    connection.node.problem = ""
-                    self._connect(connection, now)
+        if self._resolving:
+            self._connect_resolved(now)
         if now >= self._tick_at:
             began = time.monotonic()
             self._dispatcher.tick(now)
@@ -113,6 +110,17 @@ class Sockets:
         for connection in self._connections.values():
             if connection.socket:
                 connection.socket.close()
+
+    def _connect_resolved(self, now: float) -> None:
+        self._resolving = False
+        for connection in list(self._connections.values()):
+            if connection.socket is None:
+                self._dispatcher.resolving(connection.node, now)
+                if connection.addresses is None:
+                    self._resolving = True
+                else:
+                    connection.node.problem = ""
+                    self._connect(connection, now)
 
     def _apply_effects(self, now: float) -> None:
         while effects := self._dispatcher.take_effects():
@@ -145,6 +153,7 @@ class Sockets:
         if not host.replace(".", "").isdigit() and ":" not in host:
             try:
                 _thread.start_new_thread(connection.resolve, ())  # Thread.start() takes locks
+                self._resolving = True
                 return
             except RuntimeError:
                 pass  # an atexit handler cannot start threads

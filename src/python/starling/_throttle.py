@@ -48,7 +48,8 @@ class NodeWindow:
         return min(max(2 * self._latency, timeout / 10), timeout / 2)
 
     def _note_latency(self, latency: float) -> None:
-        self._latency = max(latency, self._latency * 31 / 32)
+        decayed = self._latency * 31 / 32
+        self._latency = latency if latency > decayed else decayed
 
 
 class RetryBudget:
@@ -70,7 +71,8 @@ class RetryBudget:
         return True
 
     def on_success(self, took_token: bool) -> None:
-        self._add(1.1 if took_token else 0.1)
+        if self._tokens < _TOKENS_MAX:
+            self._add(1.1 if took_token else 0.1)
 
     def _add(self, tokens: float) -> None:
         self._tokens = min(self._tokens + tokens, _TOKENS_MAX)

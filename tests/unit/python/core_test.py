@@ -12,6 +12,7 @@ import msgpack
 import starling
 from starling import _atomic, _errors, _node, _placement, _protocol, _values
 from starling._operations import Scan, key_of
+from starling._values import found_of
 
 DOCS = pathlib.Path(__file__).resolve().parent.parent.parent.parent / "docs"
 CURRENT = _values.Replace.CURRENT
@@ -129,6 +130,15 @@ class Routing(unittest.TestCase):
         self.assertEqual(ring.replicas_of(7)[0].id, "2")
         ring = ring.updated({"cluster_id": "another", "epoch": 1, "members": members, "assignment": [[0]]})
         self.assertEqual(ring.replicas_of(7)[0].id, "1")
+
+    def test_new_ring_applies_while_the_connections_stay(self):
+        cluster = FakeCluster(lambda *_: FOUND, members=("a:1", "b:1"))
+        for members in (("a:1", "b:1"), ("b:1", "a:1")) * 2:
+            cluster.members = members
+            cluster.now += 60
+            for _ in range(3):  # to fetch the ring, to connect, and to use both
+                cluster.run(cluster.ops.get("k", None))
+            self.assertEqual(cluster.requests[-1][0], members[0])
 
     def test_address_parsing(self):
         right = {"db:1": ("db", 1), "[::1]:2": ("::1", 2), "db": ("db", 4701), "[::1]": ("::1", 4701)}
@@ -260,6 +270,13 @@ class Outcomes(unittest.TestCase):
 
 
 class Operations(unittest.TestCase):
+    def test_get_decodes_like_read(self):
+        for more in ({}, {"ttl_ms": 1500}, {"item_version": 7}, {"values": []}, {"values": [b"a", b"b"]},
+                     {"values": ["text"]}, {"context": "text"}, {"large": [{"size": 9, "read": b"handle"}]}):
+            cluster = FakeCluster(lambda *_: {**FOUND, **more})
+            found, read = cluster.run(cluster.ops.get("k", None)), found_of(cluster.run(cluster.ops.read("k")))
+            self.assertEqual(*[(type(one), one, one and vars(one)) for one in (found, read)])
+
     def test_put_reads_the_context_first(self):
         cluster = FakeCluster(scripted(FOUND, WRITTEN))
         cluster.run(cluster.ops.put("k", "w", CURRENT))
