@@ -16,14 +16,17 @@ import unittest.mock
 
 COMPARE = os.environ["COMPARE"]
 sys.path.insert(0, os.path.join(os.path.dirname(COMPARE), "python"))
-from lab.counters import Device, descendants  # noqa: E402
+from lab.counters import Background, Device, descendants  # noqa: E402
 from lab.nodes import wait_until  # noqa: E402
 from lab.programs import SOURCE  # noqa: E402
 from measure.compare import cold, cold_tables, sorted_collections  # noqa: E402
 from measure.compare.docs import BLOCK, PAGES, command  # noqa: E402
-from measure.compare.loads import LOADS  # noqa: E402
+from measure.compare.loads import LOADS, PUT  # noqa: E402
 from measure.compare.main import parse  # noqa: E402
 from measure.compare.stores.starling import Starling  # noqa: E402
+from measure.compare.stores.valkey import Valkey, find_server  # noqa: E402
+from measure.compare.turn import fill, measure  # noqa: E402
+from measure.runner import workspace  # noqa: E402
 
 COLD_BLOCKS = {"cold-run", *cold_tables.BLOCKS}
 REDIS_PORT_BLOCKS = {"redis-port-run", "redis-port"}
@@ -80,6 +83,12 @@ class Compare(unittest.TestCase):
         self.assertRegex(tables, r"to watcher, p50 and p99 \| [\d.,]+ ms, [\d.,]+ ms \| – \|")
         self.assertRegex(tables, r"writes stop when a server is killed \| \d")
 
+    def test_a_load_generator_that_gives_up_fails_the_turn(self):
+        script = """for _ in 1 2; do echo '{"reads": [], "writes": [[100, 1]]}'; done >&2; echo too few >&2; exit 1"""
+        store = unittest.mock.Mock(processes=list, bench=lambda *_: ["sh", "-c", script])
+        with self.assertRaisesRegex(AssertionError, "the load generator failed: too few"):
+            measure(store, PUT, 1000, 0.5, Device(self.directory), Background(0, 0), {})
+
     def test_the_loads_have_as_many_keys_as_the_tables_say(self):
         self.assertEqual({load.keys(10_000_000) for load in LOADS}, {10_000_000})
 
@@ -95,6 +104,27 @@ class Compare(unittest.TestCase):
         self.assertEqual(compare.returncode, 130)
         self.assertEqual(list(self.directory.iterdir()), [])
         self.assertEqual(self.of_its_nodes(), [])
+
+
+@unittest.skipUnless(find_server(), "needs valkey-server, which tools/setup deep installs")
+class ValkeyDurability(unittest.TestCase):
+    def test_a_write_needs_two_synced_copies_of_three(self):
+        directory = self.enterContext(workspace("valkey", None))
+        valkey = Valkey(directory, find_server())
+        first, second = valkey.servers[3:6], valkey.servers[6:]  # a replica of each master
+
+        def write():
+            return measure(valkey, PUT, 1000, 0.5, Device(directory), Background(0, 0), {})
+
+        for replica in first:
+            replica.kill()
+        fill(valkey, "load", PUT, 1000)
+        self.assertEqual(write().warnings, ())
+        valkey.write("key")
+        for replica in second:  # it still receives every write, which would satisfy WAIT
+            replica.call("CONFIG", "SET", "appendonly", "no")
+        self.assertRaisesRegex(AssertionError, "WAITAOF", write)
+        self.assertRaises(OSError, valkey.write, "key")
 
 
 class Cold(unittest.TestCase):
@@ -167,7 +197,7 @@ class WriteDocs(unittest.TestCase):
 
     def test_one_command_runs_every_mode_with_its_own_defaults(self):
         runs = parse(["--all", "--write-docs", "--against", os.environ["KVNODE"]])
-        self.assertLessEqual({"redis", "etcd"}, set(runs[0].stores))
+        self.assertLessEqual({"redis", "valkey", "etcd"}, set(runs[0].stores))
         self.assertEqual([re.sub(r"tools/compare |--write-docs | \S+/kvnode", "", command(run)) for run in runs], [
             "--keys 50000 --time 1 --rounds 3 --against", "--counts --rounds 1 --against",
             "--redis-port --keys 20000 --time 1 --rounds 3", "--collections --keys 1000000 --time 1 --rounds 3",

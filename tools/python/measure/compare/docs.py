@@ -28,6 +28,7 @@ SERIES = [LOADS, ATOMIC, LARGER]
 LOADS_OF = {
     "log": LOADS + ATOMIC + LARGER,
     "redis": LOADS + LARGER,
+    "valkey": LOADS + LARGER,
     "etcd": [*LOADS, CAS],
     "tls": [PUT, DEEP_PUT, GET, DEEP_GET],
     "before-sync": [LONE_PUT, WIDE_PUT],
@@ -50,9 +51,9 @@ def beside_older(log: Results, older: Results, release: str) -> str:
 def blocks(measured: Stores, run: str, older: str | None = None) -> dict[str, str]:
     """Returns each block's text by its name. An unmeasured figure is a dash. `older` is the version of --against."""
     stores = collections.defaultdict(Results, measured)
-    log, redis, etcd = stores["log"], stores["redis"], stores["etcd"]
-    both = {"log": log, "redis": redis}
-    three = both | {"etcd": etcd}
+    log, redis, valkey, etcd = stores["log"], stores["redis"], stores["valkey"], stores["etcd"]
+    with_large_values = {"log": log, "redis": redis, "valkey": valkey}
+    peers = with_large_values | {"etcd": etcd}
 
     def with_option(store: str, figure: str, label: str) -> list[list[str]]:
         return [compared(label.format(load.name), log.median(load, figure), stores[store].median(load, figure))
@@ -65,13 +66,14 @@ def blocks(measured: Stores, run: str, older: str | None = None) -> dict[str, st
         "run": run,
         "headlines": "The table compares three nodes with three copies of each value to Redis Cluster with two. "
                      f"Both sync every write.\n\n{headlines}",
-        "side-by-side": f"{whole(three, LOADS)}\n\nMemory of all servers: Starling {number(log.resident, ' MiB')}, "
-                        f"Redis Cluster {number(redis.resident, ' MiB')}, etcd {number(etcd.resident, ' MiB')}.",
+        "side-by-side": f"{whole(peers, LOADS)}\n\nMemory of all servers: Starling {number(log.resident, ' MiB')}, "
+                        f"Redis Cluster {number(redis.resident, ' MiB')}, Valkey {number(valkey.resident, ' MiB')}, "
+                        f"etcd {number(etcd.resident, ' MiB')}.",
         "older-release": beside_older(log, stores["against"], older) if older else "This run had no older release.",
-        "value-sizes": short(both, LARGER),
+        "value-sizes": short(with_large_values, LARGER),
         "delays": f"- From a write's acknowledgement to its watcher, p50 and p99: {log.watch_delay()}.\n"
                   f"- Longest pause of atomic writes after `kill -9` of a node: {number(log.pause, ' s')}.",
-        "operations": whole(three, OPERATIONS),
+        "operations": whole(peers, OPERATIONS),
         "options": markdown(["Option, load and figure", "Without", "With", "Ratio"], [
             compared(f"Atomic key: {PUT.name}; CPU, µs", log.median(PLAIN_PUT, "cpu"), log.median(ATOMIC_PUT, "cpu")),
             compared(f"Atomic key: {LONE_PUT.name}; p50, ms", log.median(LONE_PLAIN_PUT, "p50"),

@@ -1,7 +1,8 @@
-"""Measures Starling beside Redis Cluster and etcd: the same load, in turns, on this machine.
+"""Measures Starling beside Redis Cluster, Valkey and etcd: the same load, in turns, on this machine.
 
     tools/compare                            the usual loads; the tables are printed in the end, in Markdown
     tools/compare --stores log redis         only these two
+    tools/compare --stores log valkey        against Valkey with the same durability: three copies and WAITAOF
     tools/compare --stores log tls           the cost of TLS and permissions
     tools/compare --against OLD/kvnode       an older build of Starling too
     tools/compare --atomic                   atomic keys, expiry, overwrite and the Redis port
@@ -15,7 +16,8 @@
     tools/compare --cold --write-docs        regenerates only that mode's figures; likewise the other modes
     tools/compare --all --write-docs --against OLD/kvnode      regenerates the figures of all modes
 
-Redis and etcd are Debian's. They are unpacked into build/others, not installed: no service starts, none is touched."""
+Redis and etcd are Debian's. They are unpacked into build/others, not installed: no service starts, none is touched.
+Valkey is conda-forge's, which `tools/setup deep` puts there too, or else the valkey-server in $PATH."""
 
 import argparse
 import pathlib
@@ -25,7 +27,7 @@ import sys
 from lab.programs import SOURCE
 
 STORES = ["log", "sqlite", "redis", "etcd"]
-DOCS_STORES = ["log", "tls", "before-sync", "redis", "etcd"]
+DOCS_STORES = ["log", "tls", "before-sync", "redis", "valkey", "etcd"]
 MODE_DEFAULTS: dict[str, dict[str, float]] = {
     "counts": {"rounds": 1},
     "redis-port": {"keys": 20_000, "time": 1.0},
@@ -52,10 +54,11 @@ def seconds(text: str) -> float:
 def new_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="compare", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--stores", nargs="*", choices=[*STORES, "tls", "before-sync", "large-cache", "small-cache"],
-                        default=STORES, metavar="STORE",
+    parser.add_argument("--stores", nargs="*", default=STORES, metavar="STORE",
+                        choices=[*STORES, "valkey", "tls", "before-sync", "large-cache", "small-cache"],
                         help="which: log and sqlite are Starling's engines, redis, etcd; these four if nothing is "
-                             "said. tls is the log in a secured cluster, with a restricted user; "
+                             "said. valkey has three copies, and waits until two are synced; "
+                             "tls is the log in a secured cluster, with a restricted user; "
                              "before-sync is the log with storage.send_before_sync, large-cache the log with "
                              "a storage.cache that holds all of it, small-cache with one of 256 MiB")
     parser.add_argument("--against", type=pathlib.Path, metavar="KVNODE", help="an older kvnode")

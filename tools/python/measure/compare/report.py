@@ -14,7 +14,7 @@ from measure.tables import markdown, number, ratio
 
 TITLES = {"log": "Starling, log", "tls": "Starling, TLS", "before-sync": "Starling, before sync",
           "large-cache": "Starling, large cache", "small-cache": "Starling, small cache", "sqlite": "Starling, SQLite",
-          "redis": "Redis Cluster", "etcd": "etcd", "against": "Starling before"}
+          "redis": "Redis Cluster", "valkey": "Valkey, 3 copies", "etcd": "etcd", "against": "Starling before"}
 BUSY = 0.9  # above this share of a core, the load generator is the bottleneck
 
 

@@ -19,7 +19,7 @@ from measure.compare.counts import mode as counts
 from measure.compare.loads import ATOMIC, CAS, LOADS, PUT, VALUES, Load, select
 from measure.compare.outage import longest_pause
 from measure.compare.report import say
-from measure.compare.stores import debian
+from measure.compare.stores import debian, valkey
 from measure.compare.stores.etcd import Etcd
 from measure.compare.stores.redis import Redis
 from measure.compare.stores.starling import Starling
@@ -49,8 +49,13 @@ def synced_append(directory: pathlib.Path) -> float:
 
 def starter(name: str, arguments: argparse.Namespace) -> Start:
     """Returns a store's starter. Missing prerequisites fail here, before any measurement."""
-    if name in ("redis", "etcd"):
+    if name in ("redis", "valkey", "etcd"):
         program("otherbench")
+        if name == "valkey":
+            if not (path := valkey.find_server()):
+                raise AssertionError("there is no valkey-server: 'tools/setup deep' installs it with micromamba, "
+                                     "and --stores leaves it out")
+            return functools.partial(valkey.Valkey, path=path)
         if name == "redis":
             return functools.partial(Redis, path=debian.program("redis-server", "redis-server"))
         return functools.partial(Etcd, path=debian.program("etcd", "etcd-server"))

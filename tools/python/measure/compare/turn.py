@@ -109,6 +109,8 @@ def measure(store: Store, load: Load, keys: int, seconds: float, device: Device,
         for line in bench.stderr:
             turn.hear(line)
         report = json.loads(bench.stdout.read() or "{}")  # short enough to wait in its pipe
+    if bench.returncode and not report:
+        raise AssertionError(f"{load.name}: the load generator failed: " + " ".join(turn.words))
     if failed := sum(report.get("errors", {}).values()):
         turn.words.append(f"{failed} failed: {report['errors']}")
     return turn.figures(background, report.get("bench_cpu_us_per_operation", 0))

@@ -1,7 +1,10 @@
 """Redis, as a cluster or as one master. Every master has a replica, and all servers sync every write."""
 
+import itertools
 import pathlib
 import socket
+from collections.abc import Sequence
+from typing import BinaryIO
 
 from lab.nodes import wait_until
 from lab.ports import PORTS
@@ -13,6 +16,16 @@ MASTERS = 3
 SLOTS = 16_384
 
 
+def read_reply(replies: BinaryIO) -> str:
+    """Returns a reply's first line or bulk string, and for an array those of its items with spaces between."""
+    line = replies.readline().decode().strip()
+    if not line or line.startswith("-"):
+        raise OSError(line or "the server closed the connection")
+    if line.startswith("*"):
+        return " ".join(read_reply(replies) for _ in range(int(line[1:])))
+    return replies.read(int(line[1:]) + 2)[:-2].decode() if line.startswith("$") else line
+
+
 class RedisServer(Server):
     def __init__(self, path: str, directory: pathlib.Path, clustered: bool = True):
         port, self.bus = next(PORTS), next(PORTS)
@@ -22,15 +35,16 @@ class RedisServer(Server):
         ], directory, port)
 
     def call(self, *words: object) -> str:
-        """Returns a reply's first line or bulk string."""
+        return self.pipeline(words)[0]
+
+    def pipeline(self, *commands: tuple[object, ...]) -> list[str]:
+        """Sends the commands on one connection, and returns their replies."""
         with socket.create_connection(("127.0.0.1", self.port), timeout=10) as connection:
-            parts = [str(word).encode() for word in words]
-            connection.sendall(b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts))
-            with connection.makefile("rb") as answers:
-                line = answers.readline().decode().strip()
-                if line.startswith("-"):
-                    raise OSError(line)
-                return answers.read(int(line[1:])).decode() if line.startswith("$") else line
+            for words in commands:
+                parts = [str(word).encode() for word in words]
+                connection.sendall(b"*%d\r\n" % len(parts) + b"".join(b"$%d\r\n%s\r\n" % (len(p), p) for p in parts))
+            with connection.makefile("rb") as replies:
+                return [read_reply(replies) for _ in commands]
 
     def write(self, key: str) -> None:
         """Writes without WAIT, because a promoted replica has no replica."""
@@ -63,11 +77,15 @@ class RedisPair(OtherStore):
 class Redis(OtherStore):
     """Three masters. A write is answered when it is in both files."""
 
-    servers: list[RedisServer]
+    servers: Sequence[RedisServer]
+    masters: Sequence[RedisServer]
     copies = "2, both synced"
+    server_type = RedisServer
+    replicas_per_master = 1
 
     def __init__(self, directory: pathlib.Path, path: str):
-        self.servers = [RedisServer(path, directory / f"redis{i}") for i in range(2 * MASTERS)]
+        self.servers = [self.server_type(path, directory / f"server{i}")
+                        for i in range(MASTERS * (1 + self.replicas_per_master))]
         self.masters, replicas = self.servers[:MASTERS], self.servers[MASTERS:]
         self.redis_flags = ["--cluster", "-h", "127.0.0.1", "-p", str(self.masters[0].port)]
         self.slots = [(i * SLOTS // MASTERS, (i + 1) * SLOTS // MASTERS - 1) for i in range(MASTERS)]
@@ -77,12 +95,12 @@ class Redis(OtherStore):
         for server in self.servers[1:]:
             self.servers[0].call("CLUSTER", "MEET", "127.0.0.1", server.port, server.bus)
         wait_until(lambda: all(f"cluster_known_nodes:{len(self.servers)}" in server.call("CLUSTER", "INFO")
-                               for server in self.servers), "all servers of Redis know each other")
-        for master, replica in zip(self.masters, replicas):
+                               for server in self.servers), "all servers know each other")
+        for master, replica in zip(itertools.cycle(self.masters), replicas):
             replica.call("CLUSTER", "REPLICATE", master.call("CLUSTER", "MYID"))
         wait_until(lambda: all("cluster_state:ok" in server.call("CLUSTER", "INFO") for server in self.servers)
-                   and all("state=online" in master.call("INFO", "replication") for master in self.masters),
-                   "Redis Cluster serves, with its replicas")
+                   and all(master.call("INFO", "replication").count("state=online") == self.replicas_per_master
+                           for master in self.masters), "the cluster serves, with its replicas")
 
     def supports(self, load: Load) -> bool:
         return load.is_plain() or load.is_redis()
