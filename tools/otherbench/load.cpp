@@ -18,7 +18,8 @@ constexpr Duration silence_max = 30s;
 Instant now() { return {std::chrono::steady_clock::now().time_since_epoch()}; }
 
 std::unique_ptr<Protocol> protocol_of(const Plan& plan) {
-  RequestSpec spec{plan.workload == Workload::get, std::string(plan.value_bytes, 'x'), plan.workload == Workload::cas};
+  RequestSpec spec{plan.workload == Workload::get, std::string(plan.value_bytes, 'x'), plan.workload == Workload::cas,
+                   plan.waits_for_sync};
   if (plan.store == Store::redis) return std::make_unique<Redis>(std::move(spec));
   return std::make_unique<Etcd>(std::move(spec));
 }

@@ -15,7 +15,7 @@ using namespace starling::otherbench;
 
 constexpr const char* about =
     "Loads a cluster of Redis or etcd, as kvbench loads one of Starling; tools/compare runs it. "
-    "A write to Redis is done when a replica has it too (WAIT 1).";
+    "A write to Redis is done when a replica has it too (WAIT 1), unless --waitaof asks for more.";
 
 constexpr int failed = 1;
 constexpr int misused = 2;
@@ -63,6 +63,8 @@ void add_flags(CLI::App& app, Plan& plan) {
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   app.add_option("--rate", plan.rate, "Operations per second (open loop)")->check(CLI::PositiveNumber);
+  app.add_flag("--waitaof", plan.waits_for_sync,
+               "End each batch of writes with WAITAOF 1 1, and fail unless the master and a replica have synced it");
   tools::add_duration(app, "--time", plan.time, "Stop after this time; not needed for --workload load")
       ->option_text("TIME");
   tools::add_duration(app, "--every", plan.stretch, "Report on standard error at this interval")->option_text("TIME");
@@ -74,6 +76,7 @@ void check(const Plan& plan) {
   const bool compares = plan.workload == Workload::cas;
   if ((compares || plan.workload == Workload::e) && plan.store != Store::etcd)
     throw CLI::ValidationError("--workload", "atomic-cas and e are only for etcd");
+  if (plan.waits_for_sync && plan.store != Store::redis) throw CLI::ValidationError("--waitaof", "is only for redis");
   if (plan.open_loop() && plan.pipeline > 1) throw CLI::ValidationError("--rate", "is for a --pipeline of 1");
   if (plan.store == Store::etcd &&
       plan.pipeline * (plan.value_bytes * (compares ? 2 : 1) + 200) > Etcd::batch_bytes_max)

@@ -37,6 +37,7 @@ struct Plan {
   double rate{};               ///< 0 for a closed loop
   std::chrono::milliseconds time{};
   std::chrono::milliseconds stretch{};
+  bool waits_for_sync{};  ///< writes to Redis end with WAITAOF too
 
   bool open_loop() const { return rate > 0; }
 };

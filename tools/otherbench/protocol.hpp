@@ -52,8 +52,9 @@ class Protocol {
 /// The single-key requests of one connection: all are reads, or all write this value.
 struct RequestSpec {
   bool reads{};
-  std::string value;  ///< reads must return this length
-  bool compares{};    ///< writes require that the key has `value`
+  std::string value;      ///< reads must return this length
+  bool compares{};        ///< writes require that the key has `value`
+  bool waits_for_sync{};  ///< writes to Redis end with WAITAOF too
 };
 
 }  // namespace starling::otherbench

@@ -4,12 +4,15 @@
 
 #include <charconv>
 #include <iterator>
+#include <stdexcept>
 
 namespace starling::otherbench {
 namespace {
 
 constexpr std::string_view line_end = "\r\n";
 constexpr std::string_view wait_for_a_replica = "*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$4\r\n5000\r\n";
+constexpr std::string_view wait_for_two_syncs = "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$4\r\n5000\r\n";
+constexpr std::uint32_t waitaof_lines = 3;  // an array, the synced local copies, and the synced replicas
 constexpr std::uint16_t slots = 16'384;
 constexpr std::uint16_t crc_polynomial = 0x1021;  // CRC-16, XMODEM
 
@@ -28,7 +31,7 @@ std::uint16_t slot_of(std::string_view key) {
 void Redis::ask(std::span<const Request> requests, std::string& out) {
   begin_batch();
   batch_ = static_cast<std::uint32_t>(requests.size());
-  awaited_ = batch_ + (spec_.reads ? 0 : 1);
+  awaited_ = batch_ + (spec_.reads ? 0U : 1U + (spec_.waits_for_sync ? waitaof_lines : 0U));
   for (const Request& request : requests) {
     const std::string& key = request.key;
     if (spec_.reads)
@@ -38,6 +41,8 @@ void Redis::ask(std::span<const Request> requests, std::string& out) {
                      spec_.value.size(), spec_.value);
   }
   if (!spec_.reads) out += wait_for_a_replica;
+  // WAITAOF alone would ask the replicas before they sync, and then wait up to a second for their next report.
+  if (!spec_.reads && spec_.waits_for_sync) out += wait_for_two_syncs;
 }
 
 std::size_t Redis::parse(std::string_view in, std::string&) {
@@ -61,6 +66,10 @@ std::size_t Redis::parse(std::string_view in, std::string&) {
 }
 
 void Redis::judge(std::string_view line) {
+  if (spec_.waits_for_sync && !spec_.reads && awaited_ <= waitaof_lines) {
+    if (awaited_ == waitaof_lines ? line == "*2" : line.starts_with(':') && line != ":0") return;
+    throw std::runtime_error(fmt::format("WAITAOF did not confirm two synced copies within five seconds: {}", line));
+  }
   if (line.starts_with('-')) return fail(line.substr(1));
   if (line == "$-1") return fail("the key is not there");
   if (line == ":0") fail("no replica had the writes within five seconds", batch_);

@@ -5,6 +5,7 @@
 namespace starling::otherbench {
 
 /// Redis: a batch of GET, or one of SET with a WAIT at its end, which is answered when a replica has all of them.
+/// With `waits_for_sync` WAITAOF follows, and parse() throws unless the master and a replica have synced it.
 class Redis final : public Protocol {
  public:
   explicit Redis(RequestSpec spec) : spec_(std::move(spec)) {}

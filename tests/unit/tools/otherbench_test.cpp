@@ -54,6 +54,24 @@ TEST_CASE("a write to Redis is done when a replica has it") {
   CHECK(redis.failed() == 2);
 }
 
+TEST_CASE("with WAITAOF, a write that the master or all replicas have not synced ends the run") {
+  const auto answered = [](const std::string& reply) {
+    Redis redis({.reads = false, .value = "v", .waits_for_sync = true});
+    std::string out;
+    redis.ask(std::array{Request{"a"}}, out);
+    CHECK(out.contains("\r\nWAIT\r\n"));
+    CHECK(out.ends_with("WAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$4\r\n5000\r\n"));
+    redis.parse("+OK\r\n:1\r\n" + reply, out);
+    return redis.answered() && redis.failed() == 0;
+  };
+  CHECK(answered("*2\r\n:1\r\n:1\r\n"));
+  CHECK(answered("*2\r\n:1\r\n:2\r\n"));
+  CHECK(!answered("*2\r\n:1\r\n"));
+  CHECK_THROWS(answered("*2\r\n:1\r\n:0\r\n"));
+  CHECK_THROWS(answered("*2\r\n:0\r\n:2\r\n"));
+  CHECK_THROWS(answered("-ERR unknown command\r\n"));
+}
+
 TEST_CASE("a read from Redis ends with the whole value; errors and missing keys count") {
   Redis redis({.reads = true, .value = {}});
   std::string out;
