@@ -53,7 +53,7 @@ func (c *Client) AddOnce(ctx context.Context, key string, amount int64, id strin
 		Value int64 `json:"value,string"`
 	}
 	header := http.Header{idempotencyKey: {id}}
-	err := c.request(ctx, "POST", fmt.Sprintf("%s&add=%d", c.path("atomic", key), amount), header, nil, &sum)
+	err := c.request(ctx, "POST", fmt.Sprintf("%s&add=%d", c.path("atomic", key), amount), header, nil, "value", &sum)
 	return sum.Value, err
 }
 
@@ -67,7 +67,7 @@ func (c *Client) Update(ctx context.Context, key string, merge func([][]byte) []
 			Base64     []byte
 		}
 	}
-	if err := c.request(ctx, "GET", c.path("kv", key), http.Header{}, nil, &entry); err != nil {
+	if err := c.request(ctx, "GET", c.path("kv", key), http.Header{}, nil, "values", &entry); err != nil {
 		return nil, err
 	}
 	var values [][]byte
@@ -79,7 +79,7 @@ func (c *Client) Update(ctx context.Context, key string, merge func([][]byte) []
 	}
 	merged := merge(values)
 	header := http.Header{"Starling-Context": {entry.Context}}
-	return merged, c.request(ctx, "PUT", c.path("kv", key), header, merged, &struct{}{})
+	return merged, c.request(ctx, "PUT", c.path("kv", key), header, merged, "siblings", &struct{}{})
 }
 
 // path puts the key into the query, where even ".." arrives unchanged.
@@ -87,8 +87,10 @@ func (c *Client) path(kind, key string) string {
 	return "/v2/" + kind + "/-?" + url.Values{"bucket": {c.Bucket}, "key": {key}}.Encode()
 }
 
-// request tries the nodes in turn, and decodes the JSON of the first success into result.
-func (c *Client) request(ctx context.Context, method, path string, header http.Header, body []byte, result any) error {
+// request tries the nodes in turn, and decodes the JSON of the first success into result. That JSON must have
+// the member required, because a gateway may answer with a success of its own.
+func (c *Client) request(ctx context.Context, method, path string, header http.Header, body []byte,
+	required string, result any) error {
 	var id [16]byte
 	if _, err := rand.Read(id[:]); err != nil {
 		return err
@@ -102,7 +104,8 @@ func (c *Client) request(ctx context.Context, method, path string, header http.H
 	deadline, inDoubt := time.Now().Add(retryPeriod), false
 	for backoff := 50 * time.Millisecond; ; backoff += 50 * time.Millisecond {
 		node := c.current.Load()
-		retry, pause, err := c.attempt(ctx, method, strings.TrimSuffix(c.Nodes[node], "/")+path, header, body, result)
+		target := strings.TrimSuffix(c.Nodes[node], "/") + path
+		retry, pause, err := c.attempt(ctx, method, target, header, body, required, result)
 		if retry || errors.Is(err, errRedirect) {
 			inDoubt = method != "GET" // a later refusal says nothing about this attempt
 		}
@@ -126,8 +129,8 @@ func (c *Client) request(ctx context.Context, method, path string, header http.H
 }
 
 // attempt sends a request once. If that fails, it also returns whether to retry, and how long to wait at least.
-func (c *Client) attempt(ctx context.Context, method, target string, header http.Header, body []byte, result any) (
-	retry bool, wait time.Duration, err error) {
+func (c *Client) attempt(ctx context.Context, method, target string, header http.Header, body []byte,
+	required string, result any) (retry bool, wait time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
@@ -146,13 +149,18 @@ func (c *Client) attempt(ctx context.Context, method, target string, header http
 	switch status := response.StatusCode; {
 	case status/100 == 3:
 		return false, 0, fmt.Errorf("%s: %w: use %s", response.Status, errRedirect, response.Header.Get("Location"))
-	case status != http.StatusOK:
+	case status/100 != 2:
 		retry = status >= 500 || status == http.StatusTooManyRequests
 		return retry, retryAfter(response.Header.Get("Retry-After")), fmt.Errorf("%s: %s", response.Status, answer)
 	}
-	if err == nil {
-		err = json.Unmarshal(answer, result)
+	if err != nil {
+		return true, 0, err
 	}
+	var members map[string]any
+	if json.Unmarshal(answer, &members) != nil || members[required] == nil {
+		return true, 0, fmt.Errorf("%s: the answer is not a node's: %.200s", response.Status, answer)
+	}
+	err = json.Unmarshal(answer, result)
 	return err != nil, 0, err
 }
 

@@ -13,14 +13,18 @@ let current = 0; // the index of the node to try first
  * Sends a request once. Returns the JSON of a success, or else a message and the pause that Retry-After asks for.
  * @param {string} url
  * @param {RequestInit} options
+ * @param {string} required
  */
-async function attempt(url, options) {
+async function attempt(url, options, required) {
   try {
     const signal = AbortSignal.timeout(3_000); // a node may take 2 s, and a frozen node never answers
     // By default, fetch follows some redirects with a GET, whose success would pass for the write's.
     const response = await fetch(url, { ...options, signal, redirect: "manual" });
     const [status, text] = [response.status, await response.text()];
-    if (status === 200) return { status, json: JSON.parse(text) };
+    if (response.ok) {
+      const json = text.startsWith("{") ? JSON.parse(text) : {};
+      return required in json ? { status: 200, json } : { status: 502, text: `the answer is not a node's: ${text}` };
+    }
     const location = response.headers.get("Location");
     if (location) return { status, text: `${status}: redirects are not followed: use ${location}` };
     const after = response.headers.get("Retry-After") ?? "0"; // seconds or a date
@@ -35,15 +39,16 @@ async function attempt(url, options) {
  * write may have been applied. All writes with the same `id` are one write, from any program.
  * @param {string} method
  * @param {string} path
+ * @param {string} required A member of a node's reply. A gateway may answer with a success of its own.
  * @param {{ body?: string, headers?: Record<string, string>, id?: string }} options
  */
-async function request(method, path, { body, headers, id = randomUUID() } = {}) {
+async function request(method, path, required, { body, headers, id = randomUUID() } = {}) {
   const key = Buffer.from(id).toString("latin1"); // so that fetch sends it as UTF-8
   const options = { method, body, headers: { "Idempotency-Key": key, ...headers } }; // for all attempts
   const deadline = performance.now() + 15_000;
   for (let failures = 0; ; failures++) {
     const node = current;
-    const { status, json, text, wait } = await attempt(nodes[node] + path, options);
+    const { status, json, text, wait } = await attempt(nodes[node] + path, options, required);
     if (status === 200) return json;
 
     const retry = status >= 500 || status === 429;
@@ -65,16 +70,17 @@ async function request(method, path, { body, headers, id = randomUUID() } = {}) 
 async function addToList(key, item) {
   const path = `/v2/kv/-?${new URLSearchParams({ key })}`; // in the query, even the key ".." arrives unchanged
   /** @type {{ values: { text: string }[], context: string }} */
-  const { values, context } = await request("GET", path);
+  const { values, context } = await request("GET", path, "values");
   const items = new Set([...values.flatMap((value) => value.text.split(",")), item]);
   const body = [...items].sort().join(",");
-  await request("PUT", path, { body, headers: { "Starling-Context": context } });
+  await request("PUT", path, "siblings", { body, headers: { "Starling-Context": context } });
   return body;
 }
 
 try {
   if (nodes.length === 0) throw new Error("usage: node failover.mjs http://HOST:4703 ...");
-  console.log("orders:", (await request("POST", "/v2/atomic/orders?add=1", { id: process.env.ORDER_ID })).value);
+  const orders = await request("POST", "/v2/atomic/orders?add=1", "value", { id: process.env.ORDER_ID });
+  console.log("orders:", orders.value);
   console.log("wishes:", await addToList("wishes", "tea"));
 } catch (error) {
   console.error(/** @type {Error} */ (error).message);

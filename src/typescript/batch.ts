@@ -40,7 +40,8 @@ export async function writeAll<T>(scope: Scope<T>, call: Call, request: Request,
       if (errors.length > 0) throw worst ?? errors[0];
     };
     try {
-      await scope.send(renewed(call), { ...request, method: "POST", body, newId: singleUseId, check });
+      const write = { ...request, method: "POST", body, replyLength: keys.length, newId: singleUseId, check };
+      await scope.send(renewed(call), write);
     } catch (error) {
       if (!(error instanceof StarlingError)) throw error;
       for (const key of keys.filter((key) => failed.has(key)))

@@ -75,7 +75,7 @@ export class Bucket<T = string> extends Keys<T> {
     if (!Array.isArray(wanted)) throw new TypeError("the keys must be an array of strings");
     for (const { keys, body } of chunksOf(Array.from(new Set(wanted), (key) => ({ key })))) {
       const request = { method: "POST", path: "/v2/batch/get", query: readQuery(call, forWrite), body };
-      const { items } = await this.scope.send<Batch>(renewed(call), request);
+      const { items } = await this.scope.send<Batch>(renewed(call), { ...request, replyLength: keys.length });
       for (const [index, key] of keys.entries()) {
         const entry = items[index]?.values ? items[index] : await this.fetch(renewed(call), key, forWrite);
         if (entry.values.length > 0) yield { ...entry, key };

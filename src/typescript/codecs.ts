@@ -17,8 +17,7 @@ export const text: Codec<string> = {
 };
 
 export const bytes: Codec<Uint8Array> = {
-  // A copy, because every retry must send the same bytes.
-  encode: (value) => (value instanceof Uint8Array ? Buffer.from(value) : wrongValue("a Uint8Array")),
+  encode: (value) => (value instanceof Uint8Array ? value : wrongValue("a Uint8Array")),
   decode: (stored) => stored,
 };
 

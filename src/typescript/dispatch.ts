@@ -19,7 +19,6 @@ export interface Cluster {
 }
 
 export interface Request extends Message {
-  path: string;
   query?: Query;
   /** Makes it a write, and returns the id for all its attempts. */
   newId?: () => string | undefined;

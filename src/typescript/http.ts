@@ -1,11 +1,16 @@
 import { InDoubt, Refused, type StarlingError } from "./errors.js";
-import { errorOf } from "./wire.js";
+import { errorOf, isNodesReply } from "./wire.js";
 
-export type Message = { method?: string; headers?: Record<string, string>; body?: Uint8Array };
+type Init = { method?: string; headers?: Record<string, string>; body?: Uint8Array };
+export interface Message extends Init {
+  path: string;
+  /** The number of items in the reply to a batch, or of bytes in the reply for a range. */
+  replyLength?: number;
+}
 type Head = { status: number; headers: { get(name: "location" | "retry-after"): string | null | undefined } };
 type Response = Head & { body: AsyncIterable<Uint8Array> | null };
 /** The part of `fetch` that this package uses. */
-export type Fetch = (url: string, init: Message & { signal: AbortSignal }) => Promise<Response>;
+export type Fetch = (url: string, init: Init & { signal: AbortSignal }) => Promise<Response>;
 type SystemError = Error & { code?: string; syscall?: string; cause?: SystemError; errors?: SystemError[] };
 
 /** Calls the global `fetch`, which a framework such as Next.js may replace at any time by one that caches. */
@@ -22,7 +27,8 @@ export class Exchange extends AbortController {
    * Returns the reply's JSON, which may report a failed condition, or the bytes of a range. Gives up after `timeout`
    * without progress. Throws InDoubt, even for a read, unless the request certainly had no effect.
    */
-  async run(fetch: Fetch, url: string, { method, headers, body }: Message, timeout: number): Promise<unknown> {
+  async run(fetch: Fetch, url: string, message: Message, timeout: number): Promise<unknown> {
+    const { method, headers, body } = message;
     const timer = setTimeout(() => this.abort(), timeout);
     const chunks: Uint8Array[] = [];
     let response: Response;
@@ -41,7 +47,7 @@ export class Exchange extends AbortController {
     } finally {
       clearTimeout(timer);
     }
-    return replyOf(url, response, Buffer.concat(chunks));
+    return replyOf(url, message, response, Buffer.concat(chunks));
   }
 }
 
@@ -55,12 +61,17 @@ function connectionError(origin: string, error: SystemError): StarlingError {
   return new (wasSent ? InDoubt : Refused)("CONNECTION_LOST", `cannot reach ${origin}: ${message}${advice}`, { cause });
 }
 
-function replyOf(url: string, head: Head, body: Buffer): unknown {
+function replyOf(url: string, { method = "GET", path, headers, replyLength }: Message, head: Head, body: Buffer) {
   const { status } = head;
-  if (status === 204 || status === 206) return body;
+  if (status === 206 && headers?.range && body.length === replyLength) return body;
+  if (status === 204 && method === "DELETE" && path.startsWith("/v2/uploads/")) return body;
   const reply = jsonOf(body);
-  if (reply && (status < 300 || reply.current)) return reply;
-  if (reply?.acked) throw errorOf(reply);
+  const isComplete = replyLength === undefined || reply?.items?.length === replyLength;
+  if (status < 300 && isComplete && isNodesReply(method, path, reply)) return reply;
+  if (status >= 300 && reply?.acked) {
+    if (reply.current) return reply;
+    throw errorOf(reply);
+  }
   if (status === 400 && body.includes("Starling node"))
     throw new Refused("INVALID", `${new URL(url).origin} is not the node's HTTP port: use the address of listen.http`);
   throw Object.assign(proxyError(new URL(url).origin, head), { retryAfter: retryAfterOf(head) });

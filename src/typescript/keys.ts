@@ -102,9 +102,7 @@ export abstract class Keys<T> {
 
   protected async fetch(call: Call, key: string, forWrite = false): Promise<wire.Entry> {
     const request = { path: pathOf(this.#route, key), query: readQuery(call, forWrite) };
-    const entry = await this.scope.send<wire.Entry>(call, request);
-    if (!Array.isArray(entry.values)) throw new Refused("MALFORMED", "the reply is not Starling's: check the address");
-    return { ...entry, key };
+    return { ...(await this.scope.send<wire.Entry>(call, request)), key };
   }
 
   protected async store(call: Call, key: string, source: Source): Promise<Written> {

@@ -2,7 +2,7 @@
 import { Dispatch, type Request } from "./dispatch.js";
 import { InDoubt } from "./errors.js";
 import { type Call, inlineBytes, renewed, type Scope } from "./scope.js";
-import { bytesOfSource, type Source } from "./source.js";
+import { bytesOfSource, readOnce, type Source } from "./source.js";
 import type { Content, Written } from "./wire.js";
 
 /** `body` fetches the bytes as you iterate. */
@@ -53,7 +53,7 @@ export async function upload<T>(scope: Scope<T>, call: Call, { key, source, writ
 }
 
 export function downloadOf<T>(scope: Scope<T>, call: Call, content: Content): Download {
-  return { size: content.size, contentType: content.content_type, body: download(scope, call, content) };
+  return { size: content.size, contentType: content.content_type, body: readOnce(download(scope, call, content)) };
 }
 
 /** Yields the bytes of a value of any size. */
@@ -61,7 +61,8 @@ export async function* download<T>(scope: Scope<T>, call: Call, content: Content
   const { path, size } = content;
   if (!path) return yield inlineBytes(content);
   for (let offset = 0; offset < size; offset += PIECE) {
-    const request = { path, query: { r: call.r }, headers: { range: `bytes=${offset}-${offset + PIECE - 1}` } };
+    const headers = { range: `bytes=${offset}-${offset + PIECE - 1}` };
+    const request = { path, query: { r: call.r }, headers, replyLength: Math.min(PIECE, size - offset) };
     yield await new Dispatch<Uint8Array>(scope.cluster, request, renewed(call)).run();
   }
 }

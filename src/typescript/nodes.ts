@@ -80,7 +80,8 @@ export class Nodes {
     node.probedAt = Infinity;
     let pause = 0;
     try {
-      this.#learn(node, (await new Exchange().run(fetch, `${node.url}/v2/members`, {}, attemptTimeout)) as Members);
+      const path = "/v2/members";
+      this.#learn(node, (await new Exchange().run(fetch, node.url + path, { path }, attemptTimeout)) as Members);
     } catch (error) {
       node.isDown = true;
       pause = pauseAfter(error, 0);

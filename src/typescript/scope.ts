@@ -87,8 +87,9 @@ export class Scope<T> {
     });
   }
 
+  /** Returns a copy of the value's bytes, because the caller or its codec may reuse the buffer before the last retry. */
   encode(value: T): Uint8Array {
-    return this.options.codec.encode(value);
+    return Buffer.from(this.options.codec.encode(value));
   }
 
   /** Returns the only value, the merged siblings, or undefined if there is no value. */

@@ -1,4 +1,5 @@
 // Turns the source of an upload into bytes.
+import { Readable } from "node:stream";
 import { isAnyArrayBuffer } from "node:util/types";
 
 type Chunk = string | ArrayBufferLike | ArrayBufferView | Blob;
@@ -6,18 +7,59 @@ type Chunk = string | ArrayBufferLike | ArrayBufferView | Blob;
 export type Source = Chunk | Iterable<Chunk> | AsyncIterable<Chunk>;
 
 const KINDS = "a string, a Blob, an ArrayBuffer or a view of one, such as a Uint8Array";
+const USED = "the source has already been read or closed: open a new stream for each upload";
 
 function isChunk(value: unknown): value is Chunk {
   return typeof value === "string" || value instanceof Blob || isAnyArrayBuffer(value) || ArrayBuffer.isView(value);
 }
 
+/** The streams and iterators that this package has begun to read. A finished iterator looks like an empty one. */
+const begun = new WeakSet<object>();
+
+/** Returns a generator of the same chunks, which an upload refuses once anybody has read from it. */
+export function readOnce(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  async function* read(): AsyncGenerator<Uint8Array> {
+    begun.add(generator);
+    yield* chunks;
+  }
+  const generator = read();
+  return generator;
+}
+
+/** Returns a chunk that stays the same if the caller reuses its buffer. */
+function copyOf(chunk: unknown): unknown {
+  if (isAnyArrayBuffer(chunk)) return new Uint8Array(chunk).slice();
+  return ArrayBuffer.isView(chunk) ? new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength).slice() : chunk;
+}
+
+/** Returns the chunks of a source. Copies those that are already in memory at once, and the others as they come. */
+function chunksOf(source: Source): Iterable<unknown> | AsyncIterable<unknown> {
+  if (isChunk(source)) return [copyOf(source)];
+  if (Array.isArray(source) || source instanceof Set) {
+    const copies = new Map(Array.from(new Set(source), (chunk) => [chunk, copyOf(chunk)]));
+    return Array.from(source, (chunk) => copies.get(chunk));
+  }
+  return copiesOf(source);
+}
+
+/** Yields a copy of each chunk. Throws a TypeError if the first chunks are gone, so that no value is cut short. */
+async function* copiesOf(source: Iterable<Chunk> | AsyncIterable<Chunk>): AsyncGenerator<unknown> {
+  const method = [Symbol.asyncIterator, Symbol.iterator].find((method) => method in Object(source));
+  if (!method) throw new TypeError(`the source must be a stream, or ${KINDS}`);
+  const stream = source as Readable & { locked?: boolean };
+  const isUsed = begun.has(source) || stream.locked || stream.readable === false || Readable.isDisturbed(stream);
+  if (isUsed) throw stream.errored ?? new TypeError(USED);
+  const iterator = Reflect.get(source, method).call(source);
+  if (begun.has(iterator)) throw new TypeError(USED);
+  begun.add(iterator);
+  if (stream.readable) begun.add(stream); // unlike a web stream, it admits a second reader
+  for await (const chunk of { [method]: () => iterator } as unknown as AsyncIterable<Chunk>) yield copyOf(chunk);
+}
+
 /** Yields a source's bytes, and its text as UTF-8. Throws a TypeError for anything else. */
 export async function* bytesOfSource(source: Source): AsyncGenerator<Uint8Array> {
-  const chunks = isChunk(source) ? [source] : source;
-  if (![Symbol.iterator, Symbol.asyncIterator].some((method) => method in Object(chunks)))
-    throw new TypeError(`the source must be a stream, or ${KINDS}`);
   let half = ""; // of a surrogate pair that the next string must complete
-  for await (const chunk of chunks) {
+  for await (const chunk of chunksOf(source)) {
     if (!isChunk(chunk)) throw new TypeError(`each chunk of the source must be ${KINDS}`);
     if (typeof chunk === "string") {
       const text = half + chunk;
@@ -25,9 +67,7 @@ export async function* bytesOfSource(source: Source): AsyncGenerator<Uint8Array>
       yield utf8Of(half ? text.slice(0, -1) : text);
     } else if (half) break;
     else if (chunk instanceof Blob) yield* chunk.stream();
-    // A copy, because the caller may reuse its buffer while the pieces are sent.
-    else if (isAnyArrayBuffer(chunk)) yield new Uint8Array(chunk).slice();
-    else yield new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength).slice();
+    else yield chunk as Uint8Array;
   }
   yield utf8Of(half);
 }

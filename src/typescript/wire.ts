@@ -27,6 +27,30 @@ export type Batch = { items: (Entry & { error?: Failure })[] };
 export type Members = { cluster_id: string; members: { url: string | null; zone: string; self: boolean }[] };
 export type Query = Record<string, string | number | bigint | boolean | undefined>;
 
+/** Members that a node's reply always has, and a gateway's own does not. The first match of the route applies. */
+const REQUIRED: [route: RegExp, members: string[]][] = [
+  [/^GET (kv|items)\//, ["values", "context"]],
+  [/^PATCH (kv|items)\//, ["found"]],
+  [/^\w+ (kv|items)\/|^POST uploads\//, ["siblings"]],
+  [/^(GET|POST) (atomic|watch)\//, ["value", "version"]],
+  [/^\w+ atomic\//, ["applied", "version"]],
+  [/^GET (kv|items|atomic)$/, ["items", "after"]],
+  [/^DELETE items$/, ["deleted", "after"]],
+  [/^POST batch\//, ["items"]],
+  [/^GET collections\/count$/, ["count", "after"]],
+  [/^GET collections\/watch$/, ["items", "position"]],
+  [/^POST feed$/, ["changes", "position"]],
+  [/^POST uploads$/, ["upload"]],
+  [/^PUT uploads\//, ["offset"]],
+  [/^GET members$/, ["cluster_id", "members"]],
+];
+
+/** Returns whether the JSON of a successful response has the form that a node gives it. */
+export function isNodesReply(method: string, path: string, reply: unknown): boolean {
+  const route = `${method} ${path.slice("/v2/".length)}`;
+  return REQUIRED.find(([pattern]) => pattern.test(route))?.[1].every((name) => name in Object(reply)) ?? false;
+}
+
 export function errorOf({ name, message, acked, retry_after_ms = 0 }: Failure): StarlingError {
   if (name === "IN_DOUBT") return Object.assign(new InDoubt(name, message), { acked });
   if (name === "NOT_FOUND" && message.includes("/v2/"))

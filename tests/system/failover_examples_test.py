@@ -38,6 +38,10 @@ REDIRECTS = 301, 302, 303, 307, 308
 
 Response = collections.namedtuple("Response", "status headers body")
 DENIED = Response(403, [], b"DENIED")
+JSON = [("Content-Type", "application/json")]
+GATEWAY_SUCCESSES = [Response(200, JSON, b'{"status":"ok","version":"1.2"}'), Response(200, JSON, b"null"),
+                     Response(202, JSON, b"{}"), Response(204, [], b""),
+                     Response(200, [("Content-Type", "text/html")], b"<h1>Maintenance</h1>")]
 
 
 def run(*command, cwd=SOURCE, **environment):
@@ -173,6 +177,28 @@ class Client:
         pages = [Response(200, [("Content-Type", "text/html")], b"<h1>Please sign in</h1>")]
         self.assert_reports_the_truth(self.gateway(
             lambda request: pages.pop() if pages and request.command == "PUT" else request.forward(), self.address))
+
+    def test_a_gateways_own_success_is_not_taken_for_a_nodes(self):
+        """The gateway answers one request itself. The client must repeat that request, or fail."""
+        if not self.reads_replies:
+            self.skipTest("the client only prints the reply")
+        for response, verb in itertools.product(GATEWAY_SUCCESSES, ("POST", "GET", "PUT")):
+            attempts = []
+
+            def answer_first(request, response=response, verb=verb, attempts=attempts):
+                if request.command != verb or request.path == "/v2/members":
+                    return request.forward()
+                attempts.append(request.path)
+                return response if len(attempts) == 1 else request.forward()
+
+            with self.subTest(response=response, verb=verb):
+                self.clear()
+                done = run(*self.command, self.gateway(answer_first, self.address))
+                if done.returncode == 0:
+                    self.assertNotEqual(len(attempts), 1, done.stdout)
+                    self.assert_stored(b"1", b"tea")
+                elif verb != "GET" and not isinstance(self, GeneratedClient):  # which leaves that to its caller
+                    self.assertRegex(done.stderr, "(?i)in ?doubt")
 
     def prefixed_gateway(self):
         """Returns a URL with a path, and a list that collects the requests outside that path."""
@@ -414,8 +440,9 @@ class GeneratedClient(Client, GatewayTest):
             import { addToCounter } from "./starling";
             const headers = { "Idempotency-Key": process.env.ORDER_ID ?? randomUUID() };
             addToCounter({ ...options(), path: { key: "orders" }, query: { add: 1 }, headers }).then(async (sum) => {
+              const { value } = fromNode(sum, "value");
               await addToCart("wishes", "tea");
-              console.log(`orders: ${sum.data.value}\\nwishes: tea`);
+              console.log(`orders: ${value}\\nwishes: tea`);
             });""")
         run_silently(tool("tsc"), "--noCheck", "--target", "es2025", "--module", "nodenext",
                      "--typeRoots", MODULES / "@types", directory / "shop.ts")

@@ -3,6 +3,7 @@ import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { getEventListeners, once } from "node:events";
 import { createReadStream } from "node:fs";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { runInNewContext } from "node:vm";
@@ -148,6 +149,60 @@ test("an upload stores the bytes of any binary chunk, and refuses other chunks",
   for (const chunk of [7, null, undefined, [1, 300], ["text"], { length: 2 }, new Date(), "\ud83d", "\udc26"])
     for (const rest of [[], [buffer]]) await rejects(stored([chunk, ...rest]), TypeError);
   equal(await db.get("chunks"), "a🐦b");
+});
+
+test("an upload refuses a source that has been read, and the key keeps its value", async () => {
+  await db.put("used", "old");
+  const chunks = () => ["a", "b"].values();
+  const [node, web] = [() => Readable.from(chunks()), () => ReadableStream.from(chunks())];
+  const upload = (source) => db.upload("other", source);
+  const failToUpload = (source) => rejects(db.upload("", source), { code: "INVALID" });
+  const sameIterator = (iterator = chunks()) => ({ [Symbol.iterator]: () => iterator });
+  async function* generator() {
+    yield* chunks();
+  }
+  const uses = [
+    [node, all],
+    [node, (stream) => stream.read()],
+    [node, (stream) => stream.destroy()],
+    [() => Readable.from([]), all],
+    [web, all],
+    [web, (stream) => stream.cancel()],
+    [web, (stream) => stream.getReader()],
+    [async () => (await db.download("used")).body, all],
+    ...[node, web, chunks, generator, sameIterator].flatMap((make) => [
+      [make, upload],
+      [make, failToUpload],
+    ]),
+  ];
+  for (const [make, use] of uses) {
+    const source = await make();
+    await use(source);
+    await rejects(db.upload("used", source), { name: "TypeError", message: /already/ }, `${make} after ${use}`);
+  }
+  const shared = node();
+  await Promise.all([upload(shared), rejects(db.upload("used", shared), /already/)]);
+  deepEqual([await db.get("used"), await db.get("other")], ["old", "ab"]);
+  for (const source of [["a", "b"], new Blob(["ab"]), { [Symbol.asyncIterator]: generator }])
+    for (const key of ["first", "second"]) equal(await db.upload(key, source).then(() => db.get(key)), "ab");
+});
+
+test("a write stores the bytes that its buffer had at the call", async () => {
+  const raw = db.bucket("", { codec: { encode: (value) => value, decode: (stored) => stored } });
+  const writes = [
+    (view) => db.upload("refilled", view),
+    (view) => db.upload("refilled", view.buffer),
+    (view) => db.upload("refilled", [view.subarray(0, 1), view.subarray(1)]),
+    (view) => db.bucket("", { codec: bytes }).put("refilled", view),
+    (view) => raw.put("refilled", view),
+  ];
+  for (const write of writes) {
+    const view = new TextEncoder().encode("abc");
+    const written = write(view);
+    view.fill(120);
+    await written;
+    equal(await db.get("refilled"), "abc", String(write));
+  }
 });
 
 test("a watch resumes at a position, and ends at an abort", async () => {

@@ -52,3 +52,52 @@ test("a limited write is refused, and watches, locks and probes wait too", async
   await rejects(Promise.all([...watches.map((watch) => watch.next()), db.lock("l", () => {}, { signal })]));
   deepEqual(asked, [...new Set(asked)]);
 });
+
+test("no call takes a gateway's own success for a node's", async (t) => {
+  const bodies = ['{"status":"ok","version":"1.2"}', '{"items":[]}', '{"current":{}}', "[]", "true", "<h1>Hello</h1>"];
+  const answers = [...bodies.map((body) => [200, body]), [202, "{}"], [204], [206, "part"], [404, '{"current":{}}']];
+  for (const [status, body] of answers) {
+    const db = new Client(await serve(t, (_, response) => response.writeHead(status).end(body)));
+    const items = db.collection("c");
+    const writes = [
+      ...[db, items].flatMap((keys) => [
+        keys.put("k", "v"),
+        keys.putMany([["k", "v"]]),
+        keys.touch("k", 1000),
+        keys.delete("k", { context: "seen" }),
+        keys.atomic.put("k", "v"),
+        keys.atomic.add("k", 1),
+        keys.atomic.delete("k"),
+      ]),
+      items.deleteRange("all", { signal: AbortSignal.timeout(20_000) }),
+    ];
+    const others = [
+      ...[db, items].flatMap((keys) => [keys.get("k"), keys.delete("k"), keys.atomic.get("k")]),
+      ...[db.keys(), db.atomic.keys(), db.atomic.watch("k"), db.feed(), items.watch()].map((each) => each.next()),
+      ...[db.getMany(["k"]), db.deleteMany(["k"]), db.upload("k", "v"), db.download("k"), items.page()],
+      ...[items.count({ signal: AbortSignal.timeout(20_000) }), items.position(), items.mirror()],
+    ];
+    const message = /not as Starling does/;
+    await Promise.all([
+      ...writes.map((call) => rejects(call, { name: /InDoubt|BatchFailed/, message })),
+      ...others.map((call) => rejects(call, { name: "Refused", message })),
+      rejects(
+        db.lock("l", () => ok(false), { wait: 0 }),
+        { message },
+      ),
+    ]);
+  }
+});
+
+test("a gateway's own success is no piece of a large value", async (t) => {
+  const large = { values: [{ size: 10, path: "/v2/large/1" }], context: "" };
+  for (const [status, body] of [[200, '{"a":"ok"}'], [204], [206, "short"]]) {
+    const address = await serve(t, ({ method, url }, response) => {
+      if (url.startsWith("/v2/kv/")) response.end(JSON.stringify(large));
+      else if (method === "POST") response.end('{"upload":"/v2/uploads/1","siblings":1}');
+      else response.writeHead(status).end(body);
+    });
+    for (const call of [(db) => db.get("k"), (db) => db.upload("k", "v")])
+      await rejects(call(new Client(address)), { name: "Refused", code: "MALFORMED" });
+  }
+});

@@ -1,6 +1,7 @@
 // The adapters with their real libraries. guide.mjs has the guide's examples, and exports their variables.
 import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import session from "express-session";
 import Keyv from "keyv";
@@ -96,4 +97,63 @@ test("Keyv lists and clears only its own namespace, and reports errors", async (
     deepEqual(await all(one.iterator()), []);
   }
   await rejects(open("a", await failing(t)).get("k"), { name: "Refused" });
+});
+
+test("a Keyv store refuses a second namespace", async () => {
+  const open = (store, namespace) => new Keyv({ store, namespace });
+  const refusal = { name: "TypeError", message: /own KeyvStore/ };
+  for (const namespace of ["users", undefined]) {
+    const store = new KeyvStore(db, { bucket: "shared" });
+    const first = open(store, namespace);
+    await first.set("1", "ann");
+    throws(() => open(store, "pages"), refusal);
+    deepEqual([await first.get("1"), await open(store, namespace).get("1")], ["ann", "ann"]);
+  }
+  const store = new KeyvStore(db, { bucket: "shared" });
+  const renamed = open(store, "pages");
+  renamed.namespace = "users";
+  equal(await renamed.get("1"), "ann");
+  await rejects(open(store, undefined).get("1"), refusal);
+});
+
+test("Keyv's calls take effect in the same order as with a Map", async () => {
+  const calls = [
+    (keyv) => keyv.set("k", "new"),
+    (keyv) => keyv.setMany([{ key: "k", value: "many" }]),
+    (keyv) => keyv.delete("k"),
+    (keyv) => keyv.deleteMany(["other", "k"]),
+    (keyv) => keyv.clear(),
+    (keyv) => keyv.get("k"),
+    (keyv) => keyv.getMany(["k"]),
+  ];
+  const outcome = async (store, pair) => {
+    const keyv = new Keyv({ store, namespace: "order" });
+    await keyv.set("k", "old");
+    const first = pair[0](keyv);
+    await setImmediate(); // Keyv itself takes a different number of steps to pass on each kind of call
+    return [await pair[1](keyv), await first, await keyv.get("k")];
+  };
+  for (const pair of calls.flatMap((first) => calls.map((second) => [first, second])))
+    deepEqual(await outcome(new KeyvStore(db), pair), await outcome(new Map(), pair), String(pair));
+  await Promise.all([cache.set("k", 1), cache.set("k", 2)]);
+  await Promise.all([cache.delete("k"), cache.set("k", 3)]);
+  equal(await cache.get("k"), 3);
+});
+
+test("a session's calls take effect in their order, with the session as it was", async () => {
+  const store = sessionStore(session, db, { bucket: "ordered" });
+  const call = (name, ...given) => promisify(store[name]).call(store, "id", ...given);
+  const data = { cookie: {}, n: 2 };
+  const calls = [call("set", { n: 1 }), call("destroy"), call("get"), call("set", data), call("get")];
+  data.n = 3;
+  const [, , gone, , saved] = await Promise.all(calls);
+  deepEqual([gone, saved], [undefined, { cookie: {}, n: 2 }]);
+});
+
+test("in an outage, calls that wait for their key's turn time out too", async (t) => {
+  let writes = 0;
+  const silent = await serve(t, ({ method }) => method === "PUT" && writes++);
+  const store = new KeyvStore(new Client(silent, { timeout: 300 }));
+  await Promise.all(range(50).map(() => rejects(store.set("k", "v"), { code: /IN_DOUBT|TIMED_OUT/ })));
+  ok(writes < 10, `${writes} writes`);
 });
