@@ -6,7 +6,7 @@ import { type Batch, base64, bytesOf, errorOf } from "./wire.js";
 
 export type Item = { key: string; value?: Uint8Array; context?: string };
 
-const CHUNK_ITEMS = 100;
+export const CHUNK_ITEMS = 100;
 const CHUNK_BYTES = 1 << 20;
 const NOT_SENT = new Refused("ABORTED", "the key was not sent, because an earlier part of the batch has failed");
 

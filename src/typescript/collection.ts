@@ -77,7 +77,7 @@ export class Collection<T = string> extends Keys<T> {
     return follow(watch, WATCH_ROUND, async (call, before, timing) => {
       // Only a reply's last item has a new position. The first comes alone: without one, its delete could be missed.
       const query = { ...rangeOf(call), ...(before ? { position: before } : { limit: 1 }) };
-      const { items, position, more } = await this.scope.send<Changes>(call, { ...timing, path: WATCH, query });
+      const { items, position, more } = await this.scope.share<Changes>(call, { ...timing, path: WATCH, query });
       const changes = items.map((item) =>
         this.#entryOf(item, { deleted: item.values.length === 0, position: item === items.at(-1) ? position : before }),
       );

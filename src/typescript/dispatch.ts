@@ -1,6 +1,8 @@
 import { aborted, hasCode, InDoubt, OUTAGE, Refused, STRAIN, StarlingError } from "./errors.js";
+import type { Gets } from "./gets.js";
 import { Exchange, type Fetch, type Message } from "./http.js";
 import type { Affinity, Node, Nodes } from "./nodes.js";
+import type { SharedRequest } from "./shared.js";
 import type { Throttle } from "./throttle.js";
 import { atLimit, backoff, type Limit, type Semaphore, sleep } from "./waiting.js";
 import { type Batch, duration, type Query, withQuery } from "./wire.js";
@@ -14,6 +16,8 @@ export interface Cluster {
   nodes: Nodes;
   throttle: Throttle;
   turns: Map<string, Semaphore>;
+  gets: Gets;
+  watches: Map<string, SharedRequest<unknown>>;
   attemptTimeout: number;
   onRetry?: (retry: Retry) => void;
 }
@@ -28,6 +32,8 @@ export interface Request extends Message {
   isScan?: boolean;
   /** A lease depends on it, so it bypasses the throttle and leaves a silent node sooner. */
   isUrgent?: boolean;
+  /** It is the first attempt of several calls, which then resume() alone. */
+  isShared?: boolean;
   affinity?: Affinity;
   /** Throws if a part of a batch has failed. */
   check?: (reply: Batch) => void;
@@ -45,6 +51,8 @@ const SLOW_BYTES_PER_MS = 500;
 export class Dispatch<Reply> {
   readonly #tried: Node[] = [];
   #timeout = 0;
+  /** No attempt starts later than this before the deadline, where it would only turn a refusal into doubt. */
+  #margin = 0;
   #id?: string;
   #error?: StarlingError;
   #doubt?: InDoubt;
@@ -58,18 +66,33 @@ export class Dispatch<Reply> {
   ) {}
 
   /** Returns the reply, or throws Refused or InDoubt. Only a success ends the doubt about an earlier attempt. */
-  async run(): Promise<Reply> {
-    const { throttle, attemptTimeout } = this.cluster;
-    const { body, isScan, isUrgent, waitsUntil } = this.request;
-    const { deadline, signal } = this.limit;
-    const total = deadline - performance.now();
+  run(): Promise<Reply> {
+    const { attemptTimeout } = this.cluster;
+    const { body, isScan, isUrgent } = this.request;
+    const total = this.limit.deadline - performance.now();
     this.#timeout = isScan ? total / 2 : attemptTimeout + (body?.length ?? 0) / SLOW_BYTES_PER_MS;
     if (isUrgent) this.#timeout = Math.min(this.#timeout, total / 3);
-    // An attempt at the last moment would only turn a refusal into doubt.
-    const lastStart = { deadline: deadline - Math.min(total / 10, attemptTimeout), signal };
-    const isThrottled = !isUrgent && !waitsUntil;
+    this.#margin = Math.min(total / 10, attemptTimeout);
+    return this.#repeat(total > 0);
+  }
 
-    while (total > 0 && !signal?.aborted) {
+  /** Runs a read after a shared request. With the `error` that this had for the read, it counts as its first attempt. */
+  async resume(shared: Dispatch<unknown>, error?: StarlingError): Promise<Reply> {
+    this.#timeout = Math.max(shared.#timeout, this.cluster.attemptTimeout);
+    this.#margin = shared.#margin;
+    if (!error || shared.#tried.length === 0) return this.#repeat(performance.now() < this.limit.deadline);
+    this.#tried.push(...shared.#tried);
+    this.#error = Object.assign(new Refused(error.code, error.message, error), { retryAfter: error.retryAfter });
+    return this.#repeat(await this.#pause());
+  }
+
+  async #repeat(mayStart: boolean): Promise<Reply> {
+    const { throttle } = this.cluster;
+    const { deadline, signal } = this.limit;
+    const lastStart = { deadline: deadline - this.#margin, signal };
+    const isThrottled = !this.request.isUrgent && !this.request.waitsUntil;
+
+    for (; mayStart && !signal?.aborted; mayStart = await this.#pause()) {
       const needsToken = isThrottled && hasCode(this.#error, STRAIN);
       if (needsToken && !(await throttle.takeToken(lastStart))) break;
       const queues = isThrottled && !this.#doubt;
@@ -79,11 +102,6 @@ export class Dispatch<Reply> {
         throttle.onSuccess(needsToken);
         return reply;
       }
-      const [asked, left] = [this.#error?.retryAfter ?? 0, lastStart.deadline - performance.now()];
-      let pause = backoff(this.#tried.length, asked);
-      if (asked && pause >= left) pause = asked; // jitter must not cost the retry
-      if (!this.#isWorthRetrying() || pause >= left) break;
-      await sleep(pause, signal);
     }
     let error = signal?.aborted ? aborted(signal) : this.#error;
     error ??= new Refused("TIMED_OUT", "the time was up before the call's turn: raise timeout, or make fewer calls");
@@ -92,7 +110,18 @@ export class Dispatch<Reply> {
     throw Object.assign(doubt, { acked: this.#doubt.acked, retryAfter: error.retryAfter });
   }
 
+  /** Waits before a retry. Returns false at once if there is to be none. */
+  async #pause(): Promise<boolean> {
+    const [asked, left] = [this.#error?.retryAfter ?? 0, this.limit.deadline - this.#margin - performance.now()];
+    let pause = backoff(this.#tried.length, asked);
+    if (asked && pause >= left) pause = asked; // jitter must not cost the retry
+    if (!this.#isWorthRetrying() || pause >= left) return false;
+    await sleep(pause, this.limit.signal);
+    return true;
+  }
+
   #isWorthRetrying(): boolean {
+    if (this.request.isShared) return false;
     if (this.#doubt && !this.#id && !this.request.headers?.["idempotency-key"]) return false;
     const hasUntried = this.cluster.nodes.usable.some((node) => !node.isDown && !this.#tried.includes(node));
     return hasCode(this.#error, OUTAGE) || (hasCode(this.#error, LOCAL) && hasUntried);

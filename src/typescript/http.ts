@@ -13,14 +13,6 @@ type Response = Head & { body: AsyncIterable<Uint8Array> | null };
 export type Fetch = (url: string, init: Init & { signal: AbortSignal }) => Promise<Response>;
 type SystemError = Error & { code?: string; syscall?: string; cause?: SystemError; errors?: SystemError[] };
 
-/** Calls the global `fetch`, which a framework such as Next.js may replace at any time by one that caches. */
-export const uncachedFetch: Fetch = (url, init) => fetch(url, { ...init, cache: "no-store", redirect: "manual" });
-
-/** Tells Next.js about a request that bypasses `fetch`, or it would render the page only once. */
-export async function markUncached(signal: AbortSignal): Promise<void> {
-  if ("__nextPatched" in fetch) await uncachedFetch("data:,", { signal });
-}
-
 /** One request to one node. */
 export class Exchange extends AbortController {
   /**

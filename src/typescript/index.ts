@@ -3,12 +3,13 @@ import { Bucket } from "./bucket.js";
 import { type Codec, text } from "./codecs.js";
 import type { Retry } from "./dispatch.js";
 import { FEED, type Feed, type FeedOptions, feed } from "./feed.js";
-import { uncachedFetch } from "./http.js";
+import { Gets } from "./gets.js";
 import { fetchWithLogin } from "./login.js";
 import { Nodes, urlOf } from "./nodes.js";
 import { checked, DEFAULTS, type Defaults } from "./options.js";
 import { type BucketOptions, Scope } from "./scope.js";
 import { Throttle } from "./throttle.js";
+import { transportOf } from "./transport.js";
 
 export { KeyvStore, type StoreOptions, sessionStore } from "./adapters.js";
 export type { AtomicKeys, Outcome, State, Sum } from "./atomic.js";
@@ -35,6 +36,8 @@ export interface ClientOptions extends Defaults {
   discover?: boolean;
   /** The milliseconds of silence after which a call tries another node. The default is 1,500. */
   attemptTimeout?: number;
+  /** Sends the requests with this function in place of `node:http`. It cannot be combined with a login. */
+  fetch?: typeof fetch;
   /** Is told of each retry, for your logs. */
   onRetry?: (retry: Retry) => void;
 }
@@ -43,16 +46,19 @@ export interface ClientOptions extends Defaults {
 export class Client extends Bucket<string> {
   /** Takes the HTTP addresses of one or more nodes, as an array or with commas between them. */
   constructor(addresses: string | readonly string[] = "127.0.0.1", options: ClientOptions = {}) {
-    const given = checked(options, [...DEFAULTS, "login", "zone", "discover", "attemptTimeout", "onRetry"]);
+    const given = checked(options, [...DEFAULTS, "login", "zone", "discover", "attemptTimeout", "fetch", "onRetry"]);
     const { login = process.env.STARLING_LOGIN, zone = process.env.STARLING_ZONE, ...others } = given;
-    const { discover, attemptTimeout = 1500, onRetry, ...defaults } = others;
+    const { discover, attemptTimeout = 1500, fetch, onRetry, ...defaults } = others;
+    if (fetch !== undefined && typeof fetch !== "function") throw new TypeError("fetch must be a function");
+    if (fetch && login) throw new TypeError("fetch cannot be told to trust a login's CA: omit one of the two");
     const list = typeof addresses === "string" || Array.isArray(addresses) ? String(addresses).match(/[^\s,]+/g) : null;
     if (!list) throw new TypeError('the first argument must name nodes, as in new Client("db-1:4703,db-2:4703")');
     const urls = list.map((address) => urlOf(address, Boolean(login)));
     const hosts = urls.map((url) => url.hostname);
-    const transport = { fetch: login ? fetchWithLogin(login, hosts) : uncachedFetch, attemptTimeout };
+    const transport = { fetch: login ? fetchWithLogin(login, hosts) : transportOf(fetch), attemptTimeout };
     const nodes = new Nodes(urls, { ...transport, zone: zone || undefined, discover });
-    const cluster = { ...transport, nodes, throttle: new Throttle(), turns: new Map(), onRetry };
+    const pending = { turns: new Map(), gets: new Gets(), watches: new Map() };
+    const cluster = { ...transport, ...pending, nodes, throttle: new Throttle(), onRetry };
     super(new Scope(cluster, {}, { ...defaults, codec: text }));
   }
 

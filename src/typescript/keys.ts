@@ -5,7 +5,7 @@ import { hasCode, Refused } from "./errors.js";
 import { singleUseId, withKey } from "./ids.js";
 import { download, upload } from "./large.js";
 import type { Options } from "./options.js";
-import type { Call, Scope } from "./scope.js";
+import { type Call, inlineBytes, type Scope } from "./scope.js";
 import type { Source } from "./source.js";
 import type { Decoded } from "./values.js";
 import { backoff, sleep } from "./waiting.js";
@@ -41,7 +41,8 @@ export abstract class Keys<T> {
   /** Returns all siblings, and the context for a write that replaces them. */
   async read(key: string, options: Options<"r"> = {}): Promise<Reading<T>> {
     const call = this.scope.call(options, "r");
-    return this.decode(call, await this.fetch(call, key));
+    if (this.#route === "items") return this.decode(call, await this.fetch(call, key)); // they have no batch get
+    return this.decode(call, { ...(await this.scope.cluster.gets.read(this.scope, call, key)), key });
   }
 
   /** Writes a value. Without `context`, it replaces whatever the key holds. */
@@ -113,8 +114,8 @@ export abstract class Keys<T> {
     const values: T[] = [];
     for (const content of entry.values) {
       const pieces: Uint8Array[] = [];
-      for await (const piece of download(this.scope, call, content)) pieces.push(piece);
-      values.push(this.scope.decode(entry.key, Buffer.concat(pieces)));
+      if (content.path) for await (const piece of download(this.scope, call, content)) pieces.push(piece);
+      values.push(this.scope.decode(entry.key, content.path ? Buffer.concat(pieces) : inlineBytes(content)));
     }
     const ttl = Math.max(0, ...entry.values.map(({ ttl_ms }) => ttl_ms ?? Infinity));
     return { values, context: entry.context, ttl, version: entry.version };

@@ -1,9 +1,10 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { Agent, request } from "node:https";
+import { Agent } from "node:https";
 import { dirname, resolve } from "node:path";
 import { checkServerIdentity, createSecureContext } from "node:tls";
-import { type Fetch, markUncached } from "./http.js";
+import type { Fetch } from "./http.js";
+import { KEEP_ALIVE, requestWithAgent } from "./transport.js";
 
 const FIELD = /\b(token|ca|certificate|private_key)["']?\s*=\s*("""|'''|"|')(.*?)(?:\2|$)/gs;
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----/gs;
@@ -48,13 +49,11 @@ export function fetchWithLogin(login: string, hosts: string[]): Fetch {
   const load = () => (path ? parse(readFileSync(path), dirname(path)) : parse(Buffer.from(login), "."));
   const verify: typeof checkServerIdentity = (host, peer) =>
     hosts.some((given) => !checkServerIdentity(given, peer)) ? undefined : checkServerIdentity(host, peer);
-  // Idle connections end as soon as those of `fetch`. At a shared address, some of them may lead to a frozen node.
-  const agent = new Agent({ keepAlive: true, timeout: 4000, checkServerIdentity: verify });
+  const agent = new Agent({ ...KEEP_ALIVE, checkServerIdentity: verify });
   let current = load();
   let loaded = "";
 
-  return async (url, { method, headers, body, signal }) => {
-    await markUncached(signal);
+  return (url, init) => {
     try {
       // The file is loaded when it changes, and every minute for the sake of a renewed client certificate.
       const file = path ? statSync(path) : undefined;
@@ -64,14 +63,6 @@ export function fetchWithLogin(login: string, hosts: string[]): Fetch {
     } catch {
       // While the file is missing or broken, its last good contents apply.
     }
-    return new Promise((answered, failed) => {
-      request(url, { ...current, agent, method, signal, headers: { ...headers, ...current.headers } })
-        .on("response", (response) => {
-          const { statusCode = 0, headers } = response;
-          answered({ status: statusCode, headers: { get: (name) => headers[name] }, body: response });
-        })
-        .on("error", failed)
-        .end(body);
-    });
+    return requestWithAgent(url, { ...current, ...init, agent, headers: { ...init.headers, ...current.headers } });
   };
 }

@@ -2,6 +2,8 @@ import type { Codec } from "./codecs.js";
 import { type Cluster, Dispatch, type Request } from "./dispatch.js";
 import { aborted, hasCode, OUTAGE, pauseAfter, Refused } from "./errors.js";
 import { type AllOptions, checked, type Defaults } from "./options.js";
+import { SharedRequest } from "./shared.js";
+import { isUnderNext, markUncached } from "./transport.js";
 import { type Limit, Semaphore, sleep } from "./waiting.js";
 import { type Bytes, keyOf, type Name, type Query } from "./wire.js";
 
@@ -40,7 +42,28 @@ export class Scope<T> {
   }
 
   send<Reply>(limit: Limit, request: Request): Promise<Reply> {
+    if (request.newId) this.cluster.gets.sendBefore(request.path);
     return new Dispatch<Reply>(this.cluster, { ...request, query: { ...this.place, ...request.query } }, limit).run();
+  }
+
+  /**
+   * Sends a watch's request, or joins an equal one. Only a watch that has caught up joins one that has already left,
+   * because any other must get every write that was acknowledged before it asked.
+   */
+  async share<Reply>(call: Call, request: Request): Promise<Reply> {
+    const { watches } = this.cluster;
+    if (isUnderNext()) await markUncached();
+    if (call.signal?.aborted) throw aborted(call.signal);
+    const name = JSON.stringify([this.place, request.path, request.query, request.isScan, call.timeout]);
+    const open = watches.get(name) as SharedRequest<Reply> | undefined;
+    if (open && !open.isAbandoned && !(open.isSent && request.isScan)) return open.join(call.signal);
+    const shared: SharedRequest<Reply> = new SharedRequest((signal) =>
+      this.send<Reply>({ deadline: call.deadline, signal }, request).finally(() => {
+        if (watches.get(name) === shared) watches.delete(name);
+      }),
+    );
+    watches.set(name, shared as SharedRequest<unknown>);
+    return shared.join(call.signal);
   }
 
   /** Runs one round of a watch. Returns undefined after an outage or an abort. */

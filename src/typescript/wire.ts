@@ -4,7 +4,7 @@ import { InDoubt, Refused, type StarlingError } from "./errors.js";
 
 export type Name = string | { base64: string };
 export type Bytes = { text?: string; base64?: string; path?: string };
-export type Content = Bytes & { size: number; content_type?: string; ttl_ms?: number };
+export type Content = Bytes & { size: number; content_type?: string; ttl_ms?: number; truncated?: boolean };
 export type Entry = { key: Name; values: Content[]; context: string; version?: number };
 export type Written = { siblings: number; context?: string; stand_ins?: string[]; current?: Entry };
 export type AtomicEntry = { key: Name; value: Content | null; version: number; ttl_ms?: number; type?: string };
@@ -86,6 +86,7 @@ export function base64(bytes: Uint8Array | undefined): Name | undefined {
 }
 
 export function percentEncoded(name: string): string {
+  if (typeof name === "string" && /^[\w.:-]*$/.test(name)) return name;
   return binaryOf(name).replace(/[^\w.:-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`);
 }
 

@@ -55,7 +55,7 @@ class TypeScript(secured.SecuredTest):
         node = self.cluster(secured=False)[0]
         node.call("bucket.set", "atomic", {"items": "atomic"})
         node.call("bucket.set", "latest", {"conflicts": "latest"})
-        self.run_cases("scripted", "calls", "faults")
+        self.run_cases("scripted", "calls", "sharing", "faults")
 
     def test_gateways(self):
         node, port = self.node("node", False).start("ready:"), next(harness.PORTS)
@@ -119,6 +119,7 @@ class TypeScript(secured.SecuredTest):
         node = self.cluster()[0]
         self.kvcli(node, "bucket", "set", "atomic", "--items", "atomic")
         self.add_user(node, "reader", "--read-all")
+        self.add_user(node, "narrow", "--read", "allowed")
         pki.Certificate(self.root, "foreign")
         login = self.add_user(node, "shop", "--write-all").path
         self.run_cases("logins", "collections", "calls", "faults", STARLING_LOGIN=login)

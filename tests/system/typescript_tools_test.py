@@ -29,6 +29,10 @@ NEXT_APP = {
     "db.js": 'import { Client } from "starling-kv"; export const db = new Client(process.env.NODES);',
     "layout.js": "export default ({ children }) => <html><body>{children}</body></html>;",
     "page.js": 'import { db } from "./db"; export default async () => <p>{`[[${await db.get("price")}]]`}</p>;',
+    "batch/page.js": """import { db } from "../db";
+        export default async () => <p>{`[[${(await Promise.all([db.get("other"), db.get("price")]))[1]}]]`}</p>;""",
+    "fetch/page.js": """import { Client } from "starling-kv";
+        export default async () => <p>{`[[${await new Client(process.env.NODES, { fetch }).get("price")}]]`}</p>;""",
     "route/route.js": """import { db } from "../db";
         export const GET = async () => new Response(`[[${(await db.getMany(["price"])).get("price")}]]`);""",
     "secured/page.js": """import { Client } from "starling-kv";
@@ -144,7 +148,8 @@ class Tools(secured.SecuredTest):
             write = ["delete", "price"] if value == "undefined" else ["put", "--replace", "price", value]
             self.run_kvcli("-n", node.address, *write)
             self.kvcli(locked, *write, login=login)
-            self.assertEqual([shown(path) for path in ("/", "/route", "/secured", "/late?key=price")], [value] * 4)
+            paths = "/", "/batch", "/fetch", "/route", "/secured", "/late?key=price"
+            self.assertEqual([shown(path) for path in paths], [value] * len(paths))
 
 
 if __name__ == "__main__":

@@ -1,10 +1,11 @@
-// Login files. The working directory has reader.login, and the CA of another cluster.
-import { equal, ok, rejects, throws } from "node:assert/strict";
+// Login files. The working directory has reader.login, narrow.login, and the CA of another cluster.
+import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
+import { subscribe } from "node:diagnostics_channel";
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import { Client } from "starling-kv";
-import { addresses } from "./support.mjs";
+import { addresses, until } from "./support.mjs";
 
 const text = readFileSync(process.env.STARLING_LOGIN, "utf8");
 const [, token] = text.match(/token = "(.*)"/);
@@ -45,4 +46,19 @@ test("wrong logins are refused, and no token is shown", async () => {
   for (const login of [token, "absent.login", text.slice(0, -100)]) throws(() => connect(login), hidesToken);
   throws(() => new Client(`http://${addresses[0]}`), /https/);
   ok(hidesToken(connect(text)));
+});
+
+test("gets that share a request have the user's permissions", async () => {
+  const db = connect("narrow.login");
+  const gets = ["allowed", "secret"].flatMap((name) => ["a", "b"].map((key) => db.bucket(name).get(key)));
+  const outcomes = await Promise.all(gets.map((get) => get.catch(({ code }) => code)));
+  deepEqual(outcomes, [undefined, undefined, "DENIED", "DENIED"]);
+});
+
+test("the client closes its idle connections before the nodes do", async () => {
+  const sockets = new Set();
+  subscribe("http.client.response.finish", ({ request }) => sockets.add(request.socket));
+  await connect(text).get("k");
+  await until(() => sockets.values().every((socket) => socket.destroyed));
+  ok(sockets.size > 0 && sockets.values().every((socket) => socket.timeout < 4000 && !socket.readableEnded));
 });
