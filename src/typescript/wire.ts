@@ -44,11 +44,14 @@ const REQUIRED: [route: RegExp, members: string[]][] = [
   [/^PUT uploads\//, ["offset"]],
   [/^GET members$/, ["cluster_id", "members"]],
 ];
+const LISTS = ["values", "items", "changes", "members"];
 
 /** Returns whether the JSON of a successful response has the form that a node gives it. */
 export function isNodesReply(method: string, path: string, reply: unknown): boolean {
   const route = `${method} ${path.slice("/v2/".length)}`;
-  return REQUIRED.find(([pattern]) => pattern.test(route))?.[1].every((name) => name in Object(reply)) ?? false;
+  const members = Object(reply);
+  const has = (name: string) => (LISTS.includes(name) ? Array.isArray(members[name]) : name in members);
+  return REQUIRED.find(([pattern]) => pattern.test(route))?.[1].every(has) ?? false;
 }
 
 export function errorOf({ name, message, acked, retry_after_ms = 0 }: Failure): StarlingError {
