@@ -184,7 +184,8 @@ Result<redis::ProgramOutput> execute(const Register& state, const Job& job, Batc
                              .default_ttl_ms = job.operation.ttl_ms.value_or(0),
                              .seed = job.fingerprint,
                              .may_write = is_write(job.operation),
-                             .script_time_us = state.receipts.script_time_us()},
+                             .script_time_us = state.receipts.script_time_us(),
+                             .decoded = context.decoded},
                             context.scripts);
 }
 

@@ -63,7 +63,8 @@ struct BatchContext {
   const Promises& promises;
   const port::View& view;
   redis::ScriptBudget& scripts;
-  std::uint64_t set_back_ms{};  ///< see ClockGuard
+  std::uint64_t set_back_ms{};                ///< see ClockGuard
+  std::optional<redis::Elements>* decoded{};  ///< as in redis::ProgramInput
 
   /// The trial run of the batch's first job. That job finds the same state and time again, so it need not run twice.
   const Job* tried{};

@@ -134,14 +134,33 @@ void Learner::on_confirmed(Read& read, Step& step) {
     if (may_have_expired && !planted(Bug::earlier_read_never_expires)) return give_to_proposer(read, step);
     return answer(read, {.digest = read.digest}, step);
   }
-  auto state = top_of(read.row);
-  if (!state || (is_outdated(*state, time) && !planted(Bug::learned_expiry))) return give_to_proposer(read, step);
-  read.job.fingerprint = random_.nonzero();  // the seed of a program's choices
-  BatchContext context{read.key, no_promises_, step.view, scripts_};
-  auto result = read_one(*state, read.job, context);
+  auto result = evaluate(read, step);
   if (!result) return give_to_proposer(read, step);
   if (read.job.from == step.self && read.job.operation.has_program()) result->digest = read.digest;
   answer(read, *std::move(result), step);
+}
+
+std::optional<wire::AtomicResult> Learner::evaluate(Read& read, const Step& step) {
+  const auto run = [&](Register& state, std::optional<redis::Elements>* elements) -> std::optional<wire::AtomicResult> {
+    if (is_outdated(state, step.view.time) && !planted(Bug::learned_expiry)) return std::nullopt;
+    read.job.fingerprint = random_.nonzero();  // the seed of a program's choices
+    BatchContext context{
+        .key = read.key, .promises = no_promises_, .view = step.view, .scripts = scripts_, .decoded = elements};
+    auto result = read_one(state, read.job, context);
+    return result ? std::optional(*std::move(result)) : std::nullopt;
+  };
+  Decoding decoding = Decoding::whole;
+  if (read.job.operation.has_program() && DecodedRegisters::is_large(read.row)) {
+    if (!redis::needs_value(read.job.operation.value)) {
+      decoding = Decoding::without_value;
+    } else if (auto* entry = decoded_.find_or_decode(read.row)) {
+      auto result = run(entry->state, &entry->elements);
+      decoded_.trim();
+      return result;
+    }
+  }
+  auto state = top_of(read.row, decoding);
+  return state ? run(*state, nullptr) : std::nullopt;
 }
 
 void Learner::answer(Read& read, wire::AtomicResult&& result, Step& step) {

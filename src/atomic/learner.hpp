@@ -5,6 +5,7 @@
 #include <optional>
 #include <variant>
 
+#include "atomic/decoded_registers.hpp"
 #include "atomic/proposer.hpp"
 #include "base/id_table.hpp"
 
@@ -62,6 +63,8 @@ class Learner {
   Result<> may_confirm(PartitionId partition, const Step& step) const;
   void confirm(const Question& question, Result<storage::Answer>& answer, Step& step);
   void record_latency(Duration latency) { latency_ += (latency - latency_) / 8; }
+  /// Returns the result of the job on the confirmed row, or nothing if that needs the proposer.
+  std::optional<wire::AtomicResult> evaluate(Read& read, const Step& step);
 
   // Each of these may end the read.
   void on_own_row(Read& read, storage::Answer& answer, Step& step);
@@ -76,6 +79,7 @@ class Learner {
   redis::ScriptBudget& scripts_;
   Random random_;
   const Promises no_promises_;
+  DecodedRegisters decoded_;
   Budget read_budget_;
   Budget question_budget_;
   IdTable<wire::RequestId, Read> reads_;

@@ -32,7 +32,7 @@ bool decode_receipts_and_queue(BytesView bytes, Register& state) {
   return in.finished();
 }
 
-Result<Register> from_sibling(const causal::Sibling& sibling) {
+Result<Register> from_sibling(const causal::Sibling& sibling, Decoding decoding) {
   ByteReader in(sibling.value);
   const format::RegisterHead head = format::read_register_head(in);
   Register state{.ballot = {head.epoch, sibling.hlc},
@@ -44,9 +44,11 @@ Result<Register> from_sibling(const causal::Sibling& sibling) {
   for (const auto& [fingerprint, version, counter] : head.short_receipts)
     state.receipts.add(from_wire({fingerprint, version, counter}));
   if (!head.retiring) in.require(decode_receipts_and_queue(head.receipts_and_queue, state));
-  if (head.has_value) state.value = in.sized_bytes();
-  if (head.compressed && state.value && !state.value->empty()) {
-    auto original = decompress(*state.value, wire::atomic_value_bytes_max);
+  if (head.has_value) {
+    BytesView stored = in.sized_bytes();
+    if (decoding == Decoding::without_value) stored = {};
+    auto original =
+        head.compressed && !stored.empty() ? decompress(stored, wire::atomic_value_bytes_max) : Result<Bytes>(stored);
     if (!original) return std::unexpected(std::move(original.error()));
     state.value = *std::move(original);
   }
@@ -114,9 +116,9 @@ bool shows_expiry(const causal::Object& row) {
          (std::ranges::max(row.siblings, {}, &causal::Sibling::hlc).flags & causal::expiry_flag) != 0;
 }
 
-Result<Register> top_of(const causal::Object& row) {
+Result<Register> top_of(const causal::Object& row, Decoding decoding) {
   const causal::Sibling* top = top_sibling(row);
-  return top == nullptr ? Register{} : from_sibling(*top);
+  return top == nullptr ? Register{} : from_sibling(*top, decoding);
 }
 
 }  // namespace starling::atomic

@@ -56,7 +56,9 @@ std::uint64_t version_of(const causal::Sibling& proposal);
 const causal::Sibling* top_sibling(const causal::Object& row);
 /// For a key that reads as absent: returns whether the row shows that its last value has expired.
 bool shows_expiry(const causal::Object& row);
+/// `without_value` gives an existing key an empty value. Such a register must never be proposed.
+enum class Decoding : std::uint8_t { whole, without_value };
 /// Returns the row's proposal with the highest ballot, or a register with round 0 if it has none.
-Result<Register> top_of(const causal::Object& row);
+Result<Register> top_of(const causal::Object& row, Decoding decoding = Decoding::whole);
 
 }  // namespace starling::atomic

@@ -37,6 +37,8 @@ struct KeyCommand {
 std::span<const KeyCommand> key_commands();
 /// Takes a name in lower case. Returns null if it is unknown.
 const KeyCommand* find_key_command(std::string_view name);
+/// Returns whether the command reads nothing but the key's existence, type or deadline.
+bool ignores_value(const KeyCommand& command);
 /// Returns the positions of the keys among the words, whose number fits the arity. Fails with the command's own error
 /// if its count of keys is wrong, or if MSET would fail for some of its keys.
 Result<std::vector<std::size_t>> key_positions(const KeyCommand& command, const Words& words);

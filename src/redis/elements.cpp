@@ -21,6 +21,11 @@ bool Elements::load(BytesView stored) {
   return in.finished();
 }
 
+void Elements::resume(Workspace& work) {
+  work_ = &work;
+  work_->charge(3 * size());
+}
+
 Bytes Elements::encode() {
   restore_order();
   ByteWriter out(bytes_);

@@ -22,6 +22,8 @@ class Elements {
 
   /// Returns false if the bytes are malformed.
   bool load(BytesView stored);
+  /// Continues in another program, at the price of a load().
+  void resume(Workspace& work);
   Bytes encode();
 
   ValueType type() const { return type_; }
@@ -30,6 +32,7 @@ class Elements {
   /// Counts the marked elements too.
   std::size_t slots() const { return slots_.size(); }
   std::size_t encoded_bytes() const { return bytes_; }
+  std::size_t memory_bytes() const { return slots_.size() * sizeof(Slot) + index_.size() * sizeof(index_[0]); }
   /// Returns whether there was a change since the last call.
   bool take_changed() { return std::exchange(changed_, false); }
 

@@ -7,6 +7,7 @@
 namespace starling::redis {
 
 Entry::Entry(const ProgramInput& input, Workspace& work) : input_(&input), work_(&work) {
+  ensure(input.decoded == nullptr || !input.may_write, "elements are shared only while they cannot change");
   if (!input.value || input.time.has_passed(input.expires)) return;
   type_ = input.type;
   stored_ = *input.value;
@@ -50,6 +51,11 @@ Bytes& Entry::modify_string(std::size_t zero_padded_to) {
 Elements* Entry::elements(ValueType type) {
   ensure(!exists() || type_ == type);
   if (elements_) return &*elements_;
+  if (exists() && input_->decoded != nullptr && input_->decoded->has_value()) {
+    elements_ = std::exchange(*input_->decoded, std::nullopt);
+    elements_->resume(*work_);
+    return &*elements_;
+  }
   if (owned_) stored_ = work_->keep(*std::exchange(owned_, std::nullopt));
   elements_.emplace(type, *work_);
   if (!exists() || elements_->load(stored_)) return &*elements_;
@@ -92,6 +98,7 @@ Entry Entry::snapshot() const {
 void Entry::move_changes_to(ProgramOutput& output) {
   output.changed = changed_;
   output.needs_time |= needs_time_;
+  if (input_->decoded != nullptr && elements_ && !changed_) *input_->decoded = std::move(elements_);
   if (!changed_ || !exists()) return;
   output.value = elements_ ? elements_->encode() : owned_ ? *std::move(owned_) : Bytes(stored_);
   output.type = *type_;

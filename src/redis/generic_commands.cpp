@@ -110,6 +110,10 @@ Result<Bytes> restore_key(Call& call) {
 
 }  // namespace
 
+bool ignores_value(const KeyCommand& command) {
+  return command.run == key_exists || command.run == key_type || command.run == ttl;
+}
+
 std::span<const KeyCommand> generic_commands() {
   using enum KeyCommand::Spread;
   static constexpr auto rows = std::to_array<KeyCommand>({

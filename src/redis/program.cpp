@@ -105,6 +105,17 @@ std::optional<std::vector<std::vector<Words>>> decode_units(BytesView program) {
   return units;
 }
 
+bool needs_value(BytesView program) {
+  ByteReader in(program);
+  read_resp_version(in);
+  for (Items words; !in.rest().empty();)
+    for (ByteReader unit(in.sized_bytes()); !unit.rest().empty();) {
+      const KeyCommand* command = read_command(unit, words) ? find_key_command(words[0]) : nullptr;
+      if (command == nullptr || !ignores_value(*command)) return true;
+    }
+  return false;
+}
+
 Result<ProgramOutput> run_program(BytesView program, const ProgramInput& input, ScriptBudget& budget) {
   Execution execution{input, budget};
   ProgramOutput& output = execution.output;

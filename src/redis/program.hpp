@@ -15,11 +15,15 @@
 /// It is a list of units; a unit is a command, or the commands of a transaction, and runs whole or not at all.
 namespace starling::redis {
 
+class Elements;
+
 /// Appends a command, whose name is in lower case, to an encoded unit.
 void append_command(Bytes& unit, std::span<const BytesView> words);
 Bytes encode_program(resp::Version version, std::span<const BytesView> units);
 /// Returns the commands of each unit, or nothing if the program is malformed.
 std::optional<std::vector<std::vector<Words>>> decode_units(BytesView program);
+/// Returns false if the program only asks whether the key exists, or for its type or lifetime.
+bool needs_value(BytesView program);
 
 /// What a program finds.
 struct ProgramInput {
@@ -33,6 +37,8 @@ struct ProgramInput {
   bool may_write{};
   std::int64_t unit_steps_max = 2 * ScriptBudget::steps_max;
   std::uint64_t script_time_us{};  ///< the last TIME of a script that has changed the key
+  /// Holds the decoded elements of `value` between programs that may not write.
+  std::optional<Elements>* decoded{};
 };
 
 struct ProgramOutput {
