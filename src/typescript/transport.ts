@@ -11,9 +11,20 @@ const agents = new Map<typeof http | typeof https, http.Agent>();
 /** Returns the transport of a client without a login. `given` is the option `fetch`. */
 export function transportOf(given?: typeof fetch): Fetch {
   if (given) return uncached(given);
+  const globalFetch = uncached((url, init) => fetch(url, init));
   // These runtimes imitate node:http, and their own transport is `fetch`.
-  if (/^(Bun|Deno|Cloudflare)/.test(globalThis.navigator?.userAgent)) return uncached((url, init) => fetch(url, init));
-  return (url, init) => requestWithAgent(url, { ...init, agent: agentOf(url) });
+  if (/^(Bun|Deno|Cloudflare)/.test(globalThis.navigator?.userAgent)) return globalFetch;
+  return (url, init) =>
+    isFetchCustomised() ? globalFetch(url, init) : requestWithAgent(url, { ...init, agent: agentOf(url) });
+}
+
+/** Returns whether the program has given `fetch` a proxy, a CA, a mock or a tracer, which an agent would bypass. */
+function isFetchCustomised(): boolean {
+  if (globalThis.fetch && !isUnderNext() && !String(fetch).includes("internal/deps/undici")) return true;
+  const dispatcher = Reflect.get(globalThis, Symbol.for("undici.globalDispatcher.2"));
+  if (!dispatcher) return false;
+  const options = Object.getOwnPropertySymbols(dispatcher).find(({ description }) => description === "options");
+  return dispatcher.constructor.name !== "Agent" || !options || dispatcher[options].connect !== undefined;
 }
 
 /** Returns a `fetch` that follows no redirect, and bypasses the cache of a framework such as Next.js. */

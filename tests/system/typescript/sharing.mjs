@@ -234,3 +234,23 @@ test("fetch is an option, and the default of other runtimes", async (t) => {
   throws(() => new Client(addresses, { fetch: true }), /fetch must be a function/);
   throws(() => new Client(addresses, { fetch, login: 'token = "t"' }), /login/);
 });
+
+test("a program that has replaced fetch or its dispatcher still sees every request", async (t) => {
+  const db = new Client(addresses, { discover: false });
+  const { mock } = t.mock.method(globalThis, "fetch");
+  equal(await db.get(keys[0]), keys[0]);
+  ok(mock.callCount() > 0);
+  mock.restore();
+
+  const name = Symbol.for("undici.globalDispatcher.2"); // as setGlobalDispatcher() has it
+  const usual = globalThis[name];
+  t.after(() => Object.assign(globalThis, { [name]: usual }));
+  const Agent = usual.constructor;
+  for (const own of [new Agent({ connect: { timeout: 9000 } }), new (class ProxyAgent extends Agent {})()]) {
+    const dispatch = t.mock.method(own, "dispatch");
+    globalThis[name] = own;
+    equal(await db.get(keys[0]), keys[0]);
+    ok(dispatch.mock.callCount() > 0);
+    await own.close();
+  }
+});
