@@ -47,7 +47,7 @@ foreach priority, subjects : {
         'idempotency', 'import_files', 'install_guide', 'item_commands', 'item_watch', 'kvcheck', 'large_http', 'link_backup',
         'link_commands', 'local_cluster', 'log_engine', 'manual', 'metrics', 'migrating', 'moving', 'node_leaves', 'one_node',
         'openapi', 'operator', 'optimise', 'other_kind', 'phpredis', 'placement', 'ports', 'proxy', 'python',
-        'python_collections', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import',
+        'python_collections', 'python_cost', 'python_watch', 'recipes', 'reconcile', 'redis', 'redis_differential', 'redis_import',
         'redis_types', 'reload', 'renumbering', 'secrets', 'service_manager', 'strangers', 'switchover', 'terminal', 'traffic', 'tutorial',
         'users', 'watch', 'watch_and_lock', 'zone_clients'],
 }
