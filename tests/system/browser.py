@@ -36,6 +36,7 @@ class Browser:
         self.session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
         for domain in ("Page", "Runtime", "Log", "Network"):
             self.call(f"{domain}.enable")
+        self.call("Page.setLifecycleEventsEnabled", enabled=True)
         self.shape(width, height, dark)
 
     def launch(self):
@@ -87,8 +88,8 @@ class Browser:
             self.console.append(params["exceptionDetails"]["exception"].get("description", "an exception"))
         elif event["method"] == "Network.requestWillBeSent":
             self.asked.append(params["request"]["url"])
-        elif event["method"] == "Page.frameNavigated" and "parentId" not in params["frame"]:
-            self.loader = params["frame"]["loaderId"]
+        elif event["method"] == "Page.lifecycleEvent" and params["name"] == "DOMContentLoaded":
+            self.loader = params["loaderId"]
         elif event["method"] == "Page.javascriptDialogOpening":
             self.dialogs.append(params["type"])
             self.send("Page.handleJavaScriptDialog", accept=True)
@@ -100,7 +101,7 @@ class Browser:
                   features=[{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}])
 
     def open(self, url):
-        """Returns once the document is replaced, because a dialog can hold that up beyond the next call."""
+        """Returns once the new document is parsed, or the next navigation might still meet the old one's dialog."""
         result = self.call("Page.navigate", url=url)
         while "errorText" not in result and result.get("loaderId", self.loader) != self.loader:
             self.note(self.receive())

@@ -198,16 +198,17 @@ test("a watch that must catch up shares no request that has left, nor one for an
 
 test("calls reuse a connection, which the client closes when it is idle", async (t) => {
   const sockets = new Set();
-  const address = await serve(t, ({ url, socket }, response) => {
+  const agents = new Set();
+  const address = await serve(t, ({ url, socket, headers }, response) => {
     socket.server.keepAliveTimeout = 0;
+    agents.add(headers["user-agent"]);
     if (!url.endsWith("/members")) sockets.add(socket);
     response.end('{"values":[],"context":""}');
   });
-  t.mock.method(globalThis, "fetch");
   const db = new Client(address);
   for (const key of keys) await db.get(key);
   ok(sockets.size <= 2, `${sockets.size} connections`); // the first call has a probe beside it
-  equal(fetch.mock.callCount(), 0);
+  deepEqual([...agents], [undefined]); // fetch would have named itself
   await until(() => sockets.values().every((socket) => socket.destroyed));
 });
 
