@@ -25,6 +25,7 @@ BURST = 192  # requests
 KEYS = 5 * BURST
 COLLECTIONS = 12
 REDIS_CONNECTIONS = 12
+HASH_FIELDS = 1000
 TIMEOUT = {"timeout_ms": 4500}
 
 Result = dict[bytes, Any]
@@ -108,6 +109,13 @@ class Sender:
     def redis_set(self, keys: range, ordered: bool = False) -> None:
         self.pipeline([[b"SET", key(n), self.value()] for n in keys], ordered)
 
+    def redis_hget(self, keys: range) -> None:
+        """Reads a large hash on each connection. The first burst, which is not counted, writes them."""
+        if keys.start == 0:
+            fields = [word for n in range(HASH_FIELDS) for word in (key(n), self.random.randbytes(8))]
+            self.pipeline([[b"HSET", collection(n), *fields] for n in range(COLLECTIONS)], ordered=False)
+        self.pipeline([[b"HGET", collection(n), key(n)] for n in keys], ordered=False)
+
     def http_get(self, keys: range) -> None:
         with self.frozen():
             for n in keys:
@@ -171,4 +179,5 @@ OPERATIONS: dict[str, Callable[[Sender, range], None]] = {
     "last 20 items": Sender.last_20,
     "HTTP get": Sender.http_get,
     "HTTP put": Sender.http_put,
+    "HGET of 1,000 fields": Sender.redis_hget,
 }
