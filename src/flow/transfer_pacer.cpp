@@ -5,7 +5,6 @@
 
 #include "base/ensure.hpp"
 #include "flow/control.hpp"
-#include "format/reserved_bucket.hpp"
 
 namespace starling::flow {
 
