@@ -192,7 +192,7 @@ class NodeCount(harness.SystemTest):
         shutil.rmtree(a.data / "kvnode.2")
         (a.data / "kvnode.2").symlink_to(self.root / "lost")
         a.start("of 3 nodes are ready")
-        self.assertRegex(a.log_text(), "run 'kvcli cluster remove' with this node's id.*, and unmount or delete that path")
+        self.assertRegex(a.log_text(), "'kvcli cluster remove' with this node's id.*, and unmount or delete that path")
         members = json.loads(fetch(a, "/v1/cluster/status")[1])["members"]
         lost = next(member["id"] for member in members if member["name"] not in ("a", "a.3"))
         self.wait_until(lambda: kvcli(a, "cluster", "remove", "--wait", lost), tolerate=Exception)
