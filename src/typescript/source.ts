@@ -16,7 +16,7 @@ function isChunk(value: unknown): value is Chunk {
 /** The streams and iterators that this package has begun to read. A finished iterator looks like an empty one. */
 const begun = new WeakSet<object>();
 
-/** Returns a generator of the same chunks, which an upload refuses once anybody has read from it. */
+/** Wraps the chunks in a single-use generator. An upload refuses it if it is partly or fully consumed. */
 export function readOnce(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   async function* read(): AsyncGenerator<Uint8Array> {
     begun.add(generator);
