@@ -58,6 +58,8 @@ class ToldNode:
     def answer(self, method, params):
         if method == "uploads.list":
             return None, []
+        if method == "cluster.erasure":
+            return None, {"within_ms": 0, "overdue_ms": 0, "in_progress": False, "delays": []}
         if method not in ("hello", "cluster.ring", "cluster.status", "cluster.members", "repair.status", "repair.now"):
             self.asked.append((method, params[:-1], {k: v for k, v in params[-1].items() if k != "timeout_ms"}))
         told = self.answers[method]
