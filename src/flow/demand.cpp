@@ -39,6 +39,12 @@ RequestKind kind_of(const T& request) {
 }
 
 template <DataRequest T>
+ring::KeyKind key_kind_of(const T& request) {
+  if constexpr (port::OneOf<T, port::GetRequest, port::PutRequest>) return request.key.kind;
+  return {};
+}
+
+template <DataRequest T>
 BytesView bucket_of(const T& request) {
   if constexpr (requires { request.key; }) return request.key.bucket();
   if constexpr (requires { request.bucket; }) return request.bucket;
@@ -82,6 +88,7 @@ Demand demand_of_one(const T& request, const port::Priority& priority, Duration 
           .steps = 1 + priority.steps_left,
           .returns_values = PlainRead<T> || Listing<T> || Watch<T> || kind == RequestKind::read,
           .is_patient = priority.is_patient,
+          .key_kind = key_kind_of(request),
           .timeout = timeout_of(request, default_timeout)};
 }
 

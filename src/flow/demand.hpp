@@ -20,7 +20,8 @@ struct Demand {
   std::uint64_t cost{};     ///< without the reply
   std::uint32_t steps = 1;  ///< itself, and those like it that are admitted with it
   bool returns_values{};
-  bool is_patient{};  ///< as in port::Priority
+  bool is_patient{};         ///< as in port::Priority
+  ring::KeyKind key_kind{};  ///< of a get or put
   Duration timeout{};
 };
 

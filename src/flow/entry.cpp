@@ -47,6 +47,12 @@ bool Entry::admit(port::ClientAsked& asked, Duration default_timeout, Instant no
     ++waiting_;
     return false;
   }
+  transfers_.on_request(demand->key_kind, now);
+  if (demand->key_kind == ring::KeyKind::chunk && !transfers_.admits(now)) {
+    start_measuring(now, out);
+    transfers_.hold({std::move(asked), *demand, now});
+    return false;
+  }
   Lane& lane = lane_of(demand->kind);
   FairQueue::Tenant& tenant = lane.queue.tenant(demand->tenant);
   if (lane.queue.empty() && lane.load < lane.limit) {
@@ -66,6 +72,11 @@ bool Entry::admit(port::ClientAsked& asked, Duration default_timeout, Instant no
 }
 
 std::optional<port::ClientAsked> Entry::take_next(Instant now, port::Outbox& out) {
+  if (!transfers_.empty() && lane_of(RequestKind::chunk).queue.empty())
+    if (auto chunk = transfers_.take_next(now)) {
+      enqueue(*std::move(chunk));
+      ++waiting_;
+    }
   for (Lane& lane : lanes_) {
     if (lane.queue.empty()) continue;
     FairQueue::Tenant& tenant = lane.queue.next_tenant();
@@ -85,14 +96,18 @@ std::optional<port::ClientAsked> Entry::take_next(Instant now, port::Outbox& out
   return std::nullopt;
 }
 
+void Entry::enqueue(FairQueue::Request&& request) {
+  FairQueue& queue = lane_of(request.demand.kind).queue;
+  FairQueue::Tenant& tenant = queue.tenant(request.demand.tenant);
+  queue.push(tenant, std::move(request));
+}
+
 /// Their timeouts begin only now. The gateway bounds their number, so the queue's bound does not apply.
 void Entry::queue_paused(Instant now) {
   while (!paused_.empty() && paused_.begin()->first <= now) {
     FairQueue::Request request = std::move(paused_.extract(paused_.begin()).mapped());
     request.arrived = now;
-    FairQueue& queue = lane_of(request.demand.kind).queue;
-    FairQueue::Tenant& tenant = queue.tenant(request.demand.tenant);
-    queue.push(tenant, std::move(request));
+    enqueue(std::move(request));
   }
 }
 
@@ -110,7 +125,9 @@ void Entry::begin(port::ClientToken token, const Demand& demand, FairQueue::Tena
   lane.peak_load = std::max(lane.peak_load, lane.load);
   if (demand.steps == 1) lane.mean_charge = (7 * lane.mean_charge + charge) / 8;
   lane.queue.set_load(tenant, tenant.load() + charge);
-  admitted_.emplace(token, demand.kind, demand.returns_values, &tenant, cost, charge, lane.load, now, demand.timeout);
+  const std::uint32_t chunks = demand.key_kind == ring::KeyKind::chunk ? transfers_.on_begun(now) : 0;
+  admitted_.emplace(token, demand.kind, demand.returns_values, chunks, &tenant, cost, charge, lane.load, now,
+                    demand.timeout);
   if (lane.load >= increment_min) start_measuring(now, out);
 }
 
@@ -119,6 +136,10 @@ void Entry::on_answered(const port::AnswerClient& answer, Instant now) {
   if (ended == nullptr) return;
   const bool has_succeeded = !std::holds_alternative<port::Failure>(answer.reply);
   if (is_measuring_) adapt_limit(*ended, has_succeeded, now);
+  if (ended->chunks > 0) {
+    const std::uint64_t bytes = ended->returns_values ? cost_of(answer.reply) : ended->cost;
+    transfers_.on_ended({ended->returns_values, ended->chunks, has_succeeded ? bytes : 0, now - ended->began}, now);
+  }
   FairQueue::Tenant& tenant = *ended->tenant;
   if (has_succeeded && ended->returns_values) {
     const std::uint64_t cost = cost_of(answer.reply);
@@ -255,6 +276,14 @@ void Entry::grow_while_gates_are_open(Lane& lane, Duration delay) const {
   lane.limit += lane.limit / ticks;
 }
 
+/// Over long links, many requests are in progress without competing.
+bool Entry::has_crowd() const {
+  const Lane& reads = lanes_[static_cast<std::size_t>(RequestKind::read)];
+  const Lane& writes = lanes_[static_cast<std::size_t>(RequestKind::write)];
+  return !reads.queue.empty() || !writes.queue.empty() ||
+         (reads.requests + writes.requests >= crowd_min && queues_.round_trip < 5ms);
+}
+
 void Entry::poll() {
   for (Lane& lane : lanes_) {
     if (!lane.had_waiting)
@@ -315,6 +344,7 @@ void Entry::on_tick(Instant now, port::Outbox& out) {
     if (!late.empty()) refuse(late, now, out);
   }
   control_.set_load(load, hedge_delay);
+  if (has_crowd()) transfers_.on_crowd(now);
   queue_paused(now);
   is_measuring_ = hedge_delay != Duration() || has_waiting() ||
                   std::ranges::any_of(lanes_, [](const Lane& lane) { return lane.load >= increment_min; });

@@ -8,6 +8,7 @@
 #include "base/id_table.hpp"
 #include "flow/control.hpp"
 #include "flow/fair_queue.hpp"
+#include "flow/transfer_pacer.hpp"
 
 namespace starling::flow {
 
@@ -33,7 +34,10 @@ class Entry {
   /// Call it about once a second.
   void poll();
 
-  bool has_waiting() const { return waiting_ > 0; }
+  TransferPacer& transfers() { return transfers_; }
+  bool has_waiting() const { return has_backlog() || !transfers_.empty(); }
+  /// Returns whether requests wait for the node's resources, and not only for the pace of transfers.
+  bool has_backlog() const { return waiting_ > 0; }
   /// Returns how many more reads or writes the node can begin soon. If that is negative, so many more wait.
   std::int64_t free_requests() const;
   /// Returns the resource that has lately limited the requests, if any has.
@@ -61,6 +65,7 @@ class Entry {
   struct Admitted {
     RequestKind kind{};
     bool returns_values{};
+    std::uint32_t chunks{};  ///< in progress when it began; 0 unless it is one of a transfer
     FairQueue::Tenant* tenant{};
     std::uint64_t cost{};
     std::uint64_t charge{};
@@ -71,7 +76,9 @@ class Entry {
 
   Lane& lane_of(RequestKind kind) { return lanes_[static_cast<std::size_t>(kind)]; }
   void begin(port::ClientToken token, const Demand& demand, FairQueue::Tenant& tenant, Instant now, port::Outbox& out);
+  void enqueue(FairQueue::Request&& request);
   void queue_paused(Instant now);
+  bool has_crowd() const;
   void start_measuring(Instant now, port::Outbox& out);
   /// Returns the longest queue that this kind of request has to pass.
   Control::Queue queue_of(RequestKind kind, Instant now) const;
@@ -87,6 +94,7 @@ class Entry {
   void refuse(std::span<const FairQueue::Request> requests, Instant now, port::Outbox& out);
 
   Control& control_;
+  TransferPacer transfers_;
   std::array<Lane, static_cast<std::size_t>(RequestKind::kinds)> lanes_;
   IdTable<port::ClientToken, Admitted> admitted_;
   std::multimap<Instant, FairQueue::Request> paused_;  ///< by the end of their port::Priority::pause_ms

@@ -194,6 +194,7 @@ void Cluster::poll_members(Instant now, port::Outbox& out) {
   poll_sites(now, out);
   flow.poll(view(now), out);
   entry.poll();
+  entry.transfers().set_floor(config.large_rate, ring().replicas());
   slow_disks.tick(view(now), membership, tickets, out);
   save_addresses(out);
   schedule_poll(now, out);

@@ -66,12 +66,6 @@ bool is_routine(const port::Event& event) {
   return arrived != nullptr && std::visit([](const auto& one) { return is_step_of_request(one); }, arrived->message);
 }
 
-template <class Event>
-bool EventDispatch::is_held_back(Event& event) const {
-  return rooms.cluster && rooms.chunk_pace.holds_back(event, {rooms.cluster->ring(), rooms.boot.node,
-                                                              rooms.config.large_rate, rooms.tickets, now, out});
-}
-
 void EventDispatch::admit(port::MessageArrived&& event) const {
   if (!rooms.cluster || !must_wait(event, rooms.cluster->flow, now)) return begin(std::move(event));
   const auto resume = [&node = rooms](port::MessageArrived&& held, Instant later, port::Outbox& effects) {
@@ -91,7 +85,7 @@ void EventDispatch::operator()(port::MessageArrived&& event) {
       return cluster.coordinator.on_message(event.from, std::move(*outcome), cluster.view(now), out);
     return cluster.atomic.on_message(event.from, std::move(event.message), cluster.view(now), out);
   }
-  if (!is_held_back(event)) admit(std::move(event));
+  admit(std::move(event));
 }
 
 void EventDispatch::begin(port::MessageArrived&& event) const {
@@ -116,10 +110,7 @@ void EventDispatch::operator()(port::TimerElapsed&& event) {
   switch (event.ticket.room) {
     case port::Room::membership: return rooms.membership.on_timer(event.ticket.number, now, out);
     case port::Room::topology: return rooms.founding.on_timer(event.ticket, now, out);
-    case port::Room::node:
-      if (auto held = rooms.chunk_pace.on_timer(event.ticket))
-        return std::visit([this](auto& due) { admit(std::move(due)); }, *held);
-      return rooms.on_node_timer(event.ticket, now, out);
+    case port::Room::node: return rooms.on_node_timer(event.ticket, now, out);
     case port::Room::feed:
       if (!rooms.cluster) return;
       if (auto asked = rooms.cluster->local_site.runner().take_request(event.ticket, rooms.wall))
@@ -210,7 +201,7 @@ void EventDispatch::on_stored(Cluster& cluster, port::Ticket ticket, Result<stor
 }
 
 void EventDispatch::operator()(port::ClientAsked&& event) {
-  if (!is_held_back(event)) admit(std::move(event));
+  admit(std::move(event));
 }
 
 void EventDispatch::begin(port::ClientAsked&& event) const {
@@ -228,7 +219,6 @@ void EventDispatch::operator()(port::PeerConnected&& event) {
 
 void EventDispatch::operator()(port::PeerDisconnected&& event) {
   rooms.membership.on_disconnected(event.node, now, out);
-  rooms.chunk_pace.on_peer_lost(event.node);
   if (rooms.cluster) rooms.cluster->on_peer_lost(event.node, now, out);
 }
 

@@ -29,8 +29,6 @@ struct EventDispatch {
   void begin(port::ClientAsked&& event) const;
 
  private:
-  template <class Event>
-  bool is_held_back(Event& event) const;
   /// These begin the event, or let it wait.
   void admit(port::MessageArrived&& event) const;
   void admit(port::ClientAsked&& event) const;

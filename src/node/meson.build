@@ -1,4 +1,4 @@
-node_sources = files('admission.cpp', 'chunk_pacer.cpp', 'cluster.cpp', 'events.cpp', 'fork.cpp', 'former_member.cpp',
+node_sources = files('admission.cpp', 'cluster.cpp', 'events.cpp', 'fork.cpp', 'former_member.cpp',
   'inquiries.cpp', 'lone_cluster.cpp', 'memory_of_cluster.cpp', 'messages.cpp', 'node.cpp', 'peer_book.cpp',
   'ring_adoption.cpp', 'rooms.cpp', 'start.cpp', 'status.cpp')
 

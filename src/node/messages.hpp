@@ -97,7 +97,7 @@ struct ClusterMessages : CommonMessages {
     if constexpr (requires { message.error; }) heed(message.error);
     if constexpr (requires { message.key; }) {
       cluster.served_at = now;
-      rooms.chunk_pace.on_served(ring::KeyKind::atomic, now);
+      cluster.entry.transfers().on_peer_request(ring::KeyKind::atomic, now);
       cluster.book.on_epoch_seen(from, message.epoch, now, out);
     }
     if constexpr (std::same_as<Message, wire::AtomicForward>)
@@ -214,7 +214,7 @@ struct ClusterMessages : CommonMessages {
     const Epoch epoch = request.epoch;
     if (!nobody_waits(request)) cluster.served_at = now;
     if constexpr (requires { request.key; })
-      if (!nobody_waits(request)) rooms.chunk_pace.on_served(ring::classify(request.key), now);
+      if (!nobody_waits(request)) cluster.entry.transfers().on_peer_request(ring::classify(request.key), now);
     const auto sender = cluster.replica.on_message(from, std::forward<Request>(request), cluster.ring(), now, out);
     if (sender == replica::SenderRing::newer) cluster.book.on_epoch_seen(from, epoch, now, out);
   }

@@ -175,7 +175,7 @@ void Node::set_cpu_saturated(bool is_saturated) {
   if (rooms_->cluster) rooms_->cluster->flow.set_cpu_saturated(is_saturated);
 }
 
-bool Node::has_waiting_requests() const { return rooms_->cluster && rooms_->cluster->entry.has_waiting(); }
+bool Node::has_waiting_requests() const { return rooms_->cluster && rooms_->cluster->entry.has_backlog(); }
 
 std::int64_t Node::free_requests() const { return rooms_->cluster ? rooms_->cluster->entry.free_requests() : INT64_MAX; }
 

@@ -129,7 +129,7 @@ void Rooms::finish_stop(Instant now, port::Outbox& out) {
   const bool idle =
       !cluster || (cluster->coordinator.idle() && cluster->atomic.idle() && cluster->replica.in_flight() == 0 &&
                    cluster->flow.idle() && !cluster->entry.has_waiting());
-  if (now < stop_deadline_ && !(idle && chunk_pace.idle() && membership.departed())) return;
+  if (now < stop_deadline_ && !(idle && membership.departed())) return;
   life = Life::halted;
   out.add(port::Halt{.failed = false, .why = {}});
 }

@@ -7,7 +7,6 @@
 #include "health/observe/disk_watch.hpp"
 #include "health/observe/request_failures.hpp"
 #include "membership/membership.hpp"
-#include "node/chunk_pacer.hpp"
 #include "node/cluster.hpp"
 #include "node/former_member.hpp"
 #include "node/memory_of_cluster.hpp"
@@ -63,7 +62,6 @@ struct Rooms {
   membership::Membership membership;
   recovery::BootIdCheck boot_id_check;
   recovery::Recovering recovering;
-  ChunkPacer chunk_pace;
   health::DiskWatch disk;
   health::RequestFailures troubles;
   FormerMember stranger;

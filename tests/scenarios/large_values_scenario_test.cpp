@@ -33,6 +33,7 @@ struct Viewer final : gateway::Receiver {
   World& world;
   std::size_t host = 0;
   std::size_t answers = 0;  ///< of the core
+  Duration polls_every = 10ms;
   std::function<void()> after_answer = [] {};
   std::optional<gateway::Outcome> outcome;
 
@@ -52,7 +53,8 @@ struct Viewer final : gateway::Receiver {
         world.host(host).ask(std::move(one.request), [came, id = one.id](std::optional<port::ClientReply> reply) {
           came->emplace_back(id, std::move(reply));
         });
-      REQUIRE(world.run_until([&] { return !came->empty(); }, 60s));
+      for (const Instant end = world.now() + 60s; came->empty() && world.now() < end;) world.run_for(polls_every);
+      REQUIRE_FALSE(came->empty());
       if (!came->front().second) return std::nullopt;
       ++answers;
       after_answer();
@@ -202,18 +204,66 @@ TEST_CASE("the chunks of an expired value are deleted, and not before it expires
   CHECK(viewer.keys_in(ring::reserved_bucket) == 0);
 }
 
-TEST_CASE("beside small requests an upload keeps its pace, and is whole although a replica is killed") {
+TEST_CASE("beside a trickle a transfer keeps most of its rate, and delays the small requests little") {
+  Scene scene(41, 3, {}, EngineKind::memory);
+  World& world = scene.world;
+  world.run_for(5s);
+  std::uint64_t disk_rate = 0, link_rate = 0;
+  SUBCASE("the disks are the limit") { disk_rate = 150'000'000; }
+  SUBCASE("the links are the limit") { link_rate = 125'000'000; }
+  for (HostIndex from = 0; from < world.hosts(); ++from) {
+    world.host(from).disk().speed().rate = disk_rate;
+    for (HostIndex to = 0; to < world.hosts(); ++to) world.network().links().limit(from, to, link_rate);
+  }
+
+  std::vector<Duration> delays;
+  Instant next_small;
+  const auto trickle = [&] {
+    if (world.now() < next_small) return;
+    next_small = world.now() + 30ms;
+    world.host(0).ask(port::PutRequest{.key = *ring::Key::make("", to_string(NodeId{delays.size()})), .value = "v"},
+                      [&, began = world.now()](const std::optional<port::ClientReply>& reply) {
+                        CHECK(std::holds_alternative<port::PutReply>(reply.value()));
+                        delays.push_back(world.now() - began);
+                      });
+  };
+  const Bytes bytes = film(1) + film(2) + film(3) + film(4);
+  Viewer viewer{world};
+  viewer.polls_every = 50us;
+  const auto time_of_upload = [&] {
+    const Instant began = world.now();
+    CHECK(viewer.upload(bytes).bytes == bytes.size());
+    return world.now() - began;
+  };
+  const Duration alone = time_of_upload();
+  for (int turn = 0; turn < 50; ++turn, world.run_for(30ms)) trickle();
+  const Duration idle = std::ranges::max(std::exchange(delays, {}));
+  viewer.after_answer = trickle;
+  const Duration beside = time_of_upload();
+  world.run_for(1s);
+  CHECK(beside * 7 / 10 <= alone);
+  REQUIRE(delays.size() >= 5);
+  CHECK(std::ranges::max(delays) <= idle + 12ms);
+}
+
+TEST_CASE("at a busy node an upload has the floor rate, and is whole although a replica is killed") {
   Scene scene(37, 3);
   Viewer viewer{scene.world};
   const Bytes bytes = film(1);
+  bool is_busy = true;
+  const std::function<void()> read_on = [&] {
+    if (is_busy) scene.world.host(0).ask(port::GetRequest{.key = viewer.key}, [&](const auto&) { read_on(); });
+  };
+  for (int reader = 0; reader < 12; ++reader) read_on();
+  scene.world.run_for(50ms);
   viewer.after_answer = [&] {
-    for (std::size_t i = 0; i < 60; ++i)
-      scene.world.host(i % 3).ask(port::GetRequest{.key = viewer.key}, [](const std::optional<port::ClientReply>&) {});
     if (viewer.answers == 30) scene.world.host(2).kill();
   };
   const Instant before = scene.world.now();
   const UploadToken token = viewer.upload(bytes);
   CHECK(scene.world.now() - before > 500ms);  // 9 MiB at 16 a second
+  CHECK(scene.world.now() - before < 700ms);
+  is_busy = false;
   REQUIRE(viewer.commit(token));
   scene.world.heal();
   viewer.host = 2;

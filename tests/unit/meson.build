@@ -21,7 +21,7 @@ subdir('python')
 
 # The smaller modules of the core share a program, because each would spend most of its compile time on the same headers.
 small_modules = {
-  'flow': ['entry', 'gate', 'read_backlog'],
+  'flow': ['entry', 'gate', 'read_backlog', 'transfer_pacer'],
   'handoff': ['delivery', 'reception'],
   'transport': ['choice', 'connections', 'keepalive', 'packet_loss'],
   'port': ['asker'],
