@@ -72,11 +72,12 @@ bool Entry::admit(port::ClientAsked& asked, Duration default_timeout, Instant no
 }
 
 std::optional<port::ClientAsked> Entry::take_next(Instant now, port::Outbox& out) {
-  if (!transfers_.empty() && lane_of(RequestKind::chunk).queue.empty())
-    if (auto chunk = transfers_.take_next(now)) {
-      enqueue(*std::move(chunk));
-      ++waiting_;
-    }
+  while (!transfers_.empty()) {
+    auto chunk = transfers_.take_next(now, lane_of(RequestKind::chunk).queue.empty());
+    if (!chunk) break;
+    enqueue(*std::move(chunk));
+    ++waiting_;
+  }
   for (Lane& lane : lanes_) {
     if (lane.queue.empty()) continue;
     FairQueue::Tenant& tenant = lane.queue.next_tenant();

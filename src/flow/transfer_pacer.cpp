@@ -30,11 +30,11 @@ bool TransferPacer::has_space(Instant now) const {
   return now >= crowded_until_ && in_progress_ < std::round(window_) && (now >= window_due_ || in_progress_ == 0);
 }
 
-std::optional<FairQueue::Request> TransferPacer::take_next(Instant now) {
+std::optional<FairQueue::Request> TransferPacer::take_next(Instant now, bool lane_is_free) {
   if (held_.empty()) return std::nullopt;
   // The chunks of one piece may wait one after another, and share its timeout.
   const Duration wait = std::min(wait_max, held_.front().demand.timeout / 16);
-  if (!has_space(now) && now < held_.front().arrived + wait) return std::nullopt;
+  if (!(lane_is_free && has_space(now)) && now < held_.front().arrived + wait) return std::nullopt;
   FairQueue::Request next = std::move(held_.front());
   held_.pop_front();
   return next;

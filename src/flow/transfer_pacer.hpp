@@ -36,8 +36,9 @@ class TransferPacer {
   /// Returns whether a new chunk may begin. Otherwise give it to hold().
   bool admits(Instant now) const { return held_.empty() && has_space(now); }
   void hold(FairQueue::Request&& request) { held_.push_back(std::move(request)); }
-  /// Returns the oldest chunk if it may now begin, or has waited for long.
-  std::optional<FairQueue::Request> take_next(Instant now);
+  /// Returns the oldest chunk if it may now begin, or has waited for long. Unless the `lane_is_free`, only the latter
+  /// holds: the lane's queue then decides which chunks go first, and which are refused.
+  std::optional<FairQueue::Request> take_next(Instant now, bool lane_is_free = true);
   bool empty() const { return held_.empty(); }
 
   /// Returns the number of chunks in progress, with this one.
