@@ -263,7 +263,13 @@ void ClusterRun::describe(Ending& ending, Queries& queries) {
 void ClusterRun::conclude(Findings& findings) {
   atomics_.check({conditions_.clocks(), lost_votes_.atomic_keys()});
   report(ledger_.violations(), findings.of_disks);
-  report(plain_.take(), findings.of_clients);
+  std::vector<Violation> of_plain = plain_.take();
+  // A majority that has forgotten a removal confirms the old list of users, also if it makes no ring of its own.
+  if (admins_.removed().were_all_unaware() && admins_.removed().first_intrusion() >= lost_votes_.since()) {
+    std::erase_if(of_plain, [](const Violation& one) { return one.rule == "revocation"; });
+    plain_.coverage.excuse("revocation", Exemption::unnoticed_rollback);
+  }
+  report(std::move(of_plain), findings.of_clients);
   report(atomic_.take(), findings.of_atomic_keys);
   for (const Coverage& part : {ledger_.coverage(), plain_.coverage, atomic_.coverage}) result_.coverage.add(part);
   result_.hosts += setting_.hosts;
@@ -296,7 +302,7 @@ void ClusterRun::excuse_split(Findings& findings, const Ending& ending) {
   const auto is_later_about_users = [&](const Violation& one) {
     return one.rule == "one policy" ||
            (one.rule == "users kept" && admins_.first_miss().value_or(ending.at) >= *split) ||
-           (one.rule == "revocation" && admins_.first_intrusion() >= lost_votes_.since());
+           (one.rule == "revocation" && admins_.removed().first_intrusion() >= lost_votes_.since());
   };
   drop(result_.violations, [](const Violation&) { return true; });
   drop(findings.of_disks, [](const Violation& one) { return one.rule == "one ring"; });

@@ -28,7 +28,8 @@ void RemovedUsers::inspect(const ring::Policy& policy) {
     report("a removed administrator has changed the policy");
 }
 
-void RemovedUsers::report(std::string what) {
+void RemovedUsers::report(std::string what, bool is_unaware) {
+  were_all_unaware_ &= is_unaware;
   if (!first_intrusion_) first_intrusion_ = world_.now();
   verdict_.report("revocation", 0, std::move(what));
 }
@@ -60,7 +61,8 @@ void RemovedUsers::try_data(const Removed& user, Host& host) {
   if (admits(host, hash_token(user.name), {&gateway::method_named("kv.get"), {}, gateway::op::Get{key}}) ||
       admits(host, hash_token(user.name), {&gateway::method_named("kv.put"), {}, gateway::op::Put{key}}))
     report(
-        fmt::format("n{} serves {} {} ms after the removal", host.index(), user.name, (world_.now() - user.at) / 1ms));
+        fmt::format("n{} serves {} {} ms after the removal", host.index(), user.name, (world_.now() - user.at) / 1ms),
+        !told);
 }
 
 void RemovedUsers::try_change(const Removed& user, Host& host) {

@@ -23,6 +23,8 @@ class RemovedUsers {
   void inspect(const ring::Policy& policy);
   /// Returns when the rule was first broken.
   std::optional<Instant> first_intrusion() const { return first_intrusion_; }
+  /// Returns whether the rule was only broken by nodes that served data, and had not been told of the removal.
+  bool were_all_unaware() const { return were_all_unaware_; }
 
  private:
   struct Removed {
@@ -34,13 +36,14 @@ class RemovedUsers {
   void act(Instant until);
   void try_data(const Removed& user, Host& host);
   void try_change(const Removed& user, Host& host);
-  void report(std::string what);
+  void report(std::string what, bool is_unaware = false);
 
   World& world_;
   Random random_;
   Verdict& verdict_;
   std::vector<Removed> removed_;
   std::optional<Instant> first_intrusion_;
+  bool were_all_unaware_ = true;
 };
 
 }  // namespace starling::sim

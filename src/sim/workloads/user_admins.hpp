@@ -26,7 +26,7 @@ class UserAdmins {
   void verify(Duration within);
   /// Returns when a node first denied that an added user exists.
   std::optional<Instant> first_miss() const { return first_miss_; }
-  std::optional<Instant> first_intrusion() const { return removed_.first_intrusion(); }
+  const RemovedUsers& removed() const { return removed_; }
 
  private:
   /// What the answers so far say about one user.
