@@ -129,7 +129,7 @@ class Proposer {
   void use_promises(Instance& instance, Step& step);
   void propose(Instance& instance, Register& state, BatchContext& context, Step& step);
   void on_chosen(Instance& instance, Step& step);
-  void on_erased(Instance& instance, const Bytes& tombstone, Step& step);
+  void on_erased(Instance& instance, const Slice& tombstone, Step& step);
   void on_refusal(Instance& instance, NodeId from, std::optional<Error> error, std::uint64_t outbid, Step& step);
   void finish(Instance& instance, Step& step);
   void retry(Instance& instance, Step& step);
@@ -156,7 +156,7 @@ class Proposer {
   void send_prepares(Instance& instance, bool to_all, Step& step);
   /// Returns the receipts that the proposal's accepts carry, and drops those from it that the acceptors have.
   std::vector<wire::AtomicReceipt> hand_over(const Instance& instance, Register& state, const Step& step);
-  void send_accepts(Instance& instance, Bytes object, Step& step);
+  void send_accepts(Instance& instance, Slice object, Step& step);
   /// Fails and removes the selected jobs, with their own error if they have one. One that was proposed is in doubt.
   void reject(Batch& jobs, const Error& error, Step& step, const Selection& selected);
   void answer(Job& job, Step& step);

@@ -21,7 +21,7 @@ std::vector<wire::AtomicReceipt> Proposer::hand_over(const Instance& instance, R
   return retiring_receipts(state);
 }
 
-void Proposer::send_accepts(Instance& instance, Bytes object, Step& step) {
+void Proposer::send_accepts(Instance& instance, Slice object, Step& step) {
   wire::AtomicAccept accept = std::move(instance.round.accept);
   accept.object = std::move(object);
   instance.reservations = {};
@@ -94,7 +94,7 @@ void Proposer::on_chosen(Instance& instance, Step& step) {
   step.store(instance.request, std::move(erase));
 }
 
-void Proposer::on_erased(Instance& instance, const Bytes& tombstone, Step& step) {
+void Proposer::on_erased(Instance& instance, const Slice& tombstone, Step& step) {
   ensure(instance.round.sweep && instance.round.erases, "only a sweep deletes a row");
   // With or without the tombstone a replica shows an absent key, and anti-entropy makes up for a lost message.
   const PartitionId partition = step.partition_of(instance.key);

@@ -270,13 +270,15 @@ void read_head(ByteReader& in, Sibling& sibling) {
   }
 }
 
-[[gnu::flatten]] Object read_object(ByteReader& in, const BaselinePtr& baseline) {
+/// With a `source`, large values are shared.
+[[gnu::flatten]] Object read_object(ByteReader& in, const BaselinePtr& baseline, const Slice* source) {
   Object object{.siblings = {}, .context = read_version_vector(in, baseline)};
   object.siblings = std::vector<Sibling>(in.count(sibling_bytes_min));
   Dot previous;
   for (Sibling& sibling : object.siblings) {
     read_head(in, sibling);
-    if (!sibling.tombstone) sibling.value = Bytes(in.sized_bytes());
+    if (const BytesView value = sibling.tombstone ? BytesView() : in.sized_bytes(); !value.empty())
+      sibling.value = source != nullptr ? source->part(value) : Bytes(value);
     in.require(std::exchange(previous, sibling.dot) < sibling.dot);
     if (in.failed()) break;
   }
@@ -295,10 +297,10 @@ std::size_t bytes_max(const PartitionState& state, const Baseline* baseline) {
   return 8 + bytes_max(state.seen(), baseline);
 }
 
-/// `memory` must be empty.
+/// Goes on behind `before`.
 template <class T>
-Bytes framed(const T& value, const Baseline* baseline, std::size_t room = 0, Bytes&& memory = {}) {
-  ByteWriter out(std::move(memory), room + 1 + bytes_max(value, baseline));
+Bytes framed(const T& value, const Baseline* baseline, std::size_t room = 0, Bytes&& before = {}) {
+  ByteWriter out(std::move(before), room + 1 + bytes_max(value, baseline));
   out.leave_room(room);
   out.byte(baseline != nullptr ? format_compact : format_version);
   if (baseline != nullptr) out.fixed64(baseline->name);
@@ -344,8 +346,7 @@ Bytes encode_compact(const Seen& seen) { return framed(seen, useful_baseline(see
 Bytes encode_compact(const Object& object) { return framed(object, useful_baseline(object.context)); }
 Bytes encode_compact(const PartitionState& state) { return framed(state, useful_baseline(state.seen().base())); }
 
-void encode_compact_into(Bytes& bytes, const Object& object) {
-  bytes.clear();
+void append_compact(Bytes& bytes, const Object& object) {
   bytes = framed(object, useful_baseline(object.context), 0, std::move(bytes));
 }
 
@@ -367,7 +368,8 @@ Result<Seen> decode_seen(BytesView bytes, const Baselines* baselines) {
 }
 
 Result<Object> decode_object(BytesView bytes, const Baselines* baselines) {
-  return unframed(bytes, baselines, "object", read_object);
+  return unframed(bytes, baselines, "object",
+                  [](ByteReader& in, const BaselinePtr& baseline) { return read_object(in, baseline, nullptr); });
 }
 
 Result<Object> decode_stored_object(BytesView bytes, const Baselines* baselines) {
@@ -388,9 +390,9 @@ Result<bool> holds_unseen(BytesView object, const Seen& seen) {
   return unseen;
 }
 
-Result<Object> decode_filled_object(BytesView bytes, const Baselines* baselines) {
-  return unframed(bytes, baselines, "filled object", [](ByteReader& in, const BaselinePtr& baseline) {
-    Object object = read_object(in, baseline);
+Result<Object> decode_filled_object(BytesView bytes, const Baselines* baselines, const Slice* source) {
+  return unframed(bytes, baselines, "filled object", [source](ByteReader& in, const BaselinePtr& baseline) {
+    Object object = read_object(in, baseline, source);
     in.require(object.filled());
     return object;
   });

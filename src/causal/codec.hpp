@@ -32,8 +32,7 @@ Bytes encode_compact(const VersionVector& vector, std::size_t room = 0);
 Bytes encode_compact(const Seen& seen);
 Bytes encode_compact(const Object& object);
 Bytes encode_compact(const PartitionState& state);
-/// Replaces the contents of `bytes`, and reuses its memory.
-void encode_compact_into(Bytes& bytes, const Object& object);
+void append_compact(Bytes& bytes, const Object& object);
 /// Returns whether one of these encodings names a baseline.
 bool names_baseline(BytesView bytes);
 
@@ -50,7 +49,9 @@ Result<Object> decode_stored_object(BytesView bytes, const Baselines* baselines 
 /// Whether there is a sibling in it that `seen` has not, for a fraction of what decoding takes.
 Result<bool> holds_unseen(BytesView object, const Seen& seen);
 /// As it travels and as apply_merge() takes it: `malformed` too where the context does not cover a sibling.
-Result<Object> decode_filled_object(BytesView bytes, const Baselines* baselines = nullptr);
+/// If `bytes` lie in a shared `source`, large values refer to that.
+Result<Object> decode_filled_object(BytesView bytes, const Baselines* baselines = nullptr,
+                                    const Slice* source = nullptr);
 Result<PartitionState> decode_partition_state(BytesView bytes, const Baselines* baselines = nullptr);
 
 /// Reads an encoded object up to its first sibling. Returns the number of siblings, unchecked.

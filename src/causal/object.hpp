@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/bytes.hpp"
+#include "base/slice.hpp"
 #include "causal/seen.hpp"
 #include "causal/version_vector.hpp"
 #include "causal/write_ids.hpp"
@@ -17,7 +18,7 @@ struct Sibling {
   std::uint32_t flags{};    ///< see {attempts,compressed,parts,retry*,visibility}.hpp and atomic/round.hpp
   std::uint64_t hlc{};      ///< hybrid logical clock of the write, ms << 16 | logical; for humans and last-write-wins
   std::uint64_t request{};  ///< the client's request id, 0 for none: a retry finds its own write by it
-  Bytes value;              ///< empty for a tombstone
+  Slice value;              ///< empty for a tombstone
   std::uint64_t expires{};  ///< the deadline in ms since 1970; 0: never
   WriteIds replaces{};      ///< the writes whose values or touches it has replaced (attempts.hpp)
 

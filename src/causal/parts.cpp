@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/ensure.hpp"
-#include "base/release.hpp"
 #include "causal/alias.hpp"
 #include "causal/codec.hpp"
 #include "causal/compressed.hpp"
@@ -84,7 +83,7 @@ void Parts::leave_out_values(std::size_t end) {
     Sibling& sibling = object_.siblings[next_];
     if (sibling.tombstone) continue;
     sibling.flags |= value_left_out;
-    release(sibling.value);
+    sibling.value.clear();
   }
 }
 

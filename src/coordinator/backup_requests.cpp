@@ -87,7 +87,7 @@ void Coordinator::on_client(port::ClientToken client, port::RewindRequest reques
   const bool lost = causal::has_lost(*state, value, defaults_for(request.key, view).replace);
   Write write{.key = request.key,
               .partition = view.ring.partition_of(request.key.token),
-              .value = value.value,
+              .value = Bytes(value.value),
               .context = {},
               .w = level_of(request.w, state_->config.write),
               .client_request = request.request_id,

@@ -62,7 +62,7 @@ Result<Shown> show_values(causal::Object& object, const ring::Key& key, const Vi
   if (auto valid = decompress_row(object); !valid) return std::unexpected(std::move(valid.error()));
   Shown shown;
   const auto take = [&](causal::Sibling& value) {
-    shown.values.push_back(std::move(value.value));
+    shown.values.push_back(std::move(value.value).take());
     if (reply == GetRequest::Reply::traced_values)
       shown.origins.push_back({value.dot, HybridClock::unix_ms(value.hlc)});
   };

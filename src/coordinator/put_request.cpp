@@ -8,7 +8,6 @@
 #include "base/ensure.hpp"
 #include "base/error_table.hpp"
 #include "base/planted.hpp"
-#include "base/release.hpp"
 #include "causal/retry.hpp"
 #include "causal/visibility.hpp"
 #include "coordinator/contexts.hpp"
@@ -253,7 +252,7 @@ void PutRequest::enlist_stand_ins(Step& step) {
                                                     .epoch = version_,
                                                     .partition = write_.partition,
                                                     .key = write_.key.bytes,
-                                                    .object = object_,
+                                                    .object = Bytes(object_),
                                                     .target = set_->replicas[place],
                                                     .ttl = step.ttl()});
   }
@@ -330,7 +329,7 @@ Progress PutRequest::conclude(Step& step) {
   if (!answered_) enlist_stand_ins(step);
   if (!answered_) answer_when_decided(step);
   if (!answered_) return Progress::waiting;
-  release(object_);
+  object_.clear();
   if (!set_->acks.all_voted()) return Progress::answered;
   hint_those_without(step);
   return Progress::finished;

@@ -73,7 +73,7 @@ class PutRequest {
   Epoch version_;
   std::vector<NodeId> acked_;          ///< replicas that have it durably, and have gone on owning it
   std::optional<StandIns> stand_ins_;  ///< of a sloppy write
-  Bytes object_;                       ///< until we have answered
+  Slice object_;                       ///< until we have answered
   std::vector<NodeId> hinted_;         ///< they could not be reached when the write began
   std::uint32_t skipped_{};            ///< the places of replicas that lag, and get only a hint
   flow::Reservation reservation_;      ///< at the other replicas, until it is sent

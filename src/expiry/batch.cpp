@@ -152,7 +152,7 @@ void Batch::replicate(const Result<storage::Answer>& answer, port::Step& step) {
     const storage::PutAnswer& put = *written->puts[i];
     if (put.siblings > (removals_[i].erases ? 0 : 1) && put.object.size() > rewritten_row_bytes_max) continue;
     for_each_participant(key, step, [&](NodeId node) {
-      if (node != step.self) rows[node].push_back({key.bytes, put.object});
+      if (node != step.self) rows[node].push_back({key.bytes, Bytes(put.object)});
     });
   }
   removals_.clear();

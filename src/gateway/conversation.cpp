@@ -34,28 +34,23 @@ bool Conversation::end(std::vector<Asked>& asked) {
 }
 
 void Conversation::splice_output(std::size_t at, Bytes value) {
-  taken_ += at + value.size();
-  parts_.push_back(output_.substr(0, at));
-  parts_.push_back(std::move(value));
-  output_.erase(0, at);
+  taken_ += value.size();
+  splices_.add(at, std::move(value));
 }
 
 void Conversation::take_output(Bytes& into) {
-  while (has_output()) take_output_part(into);
+  taken_ += output_.size();
+  splices_.for_each_piece(output_, [&](BytesView piece) { into.append(piece); });
+  splices_.clear();
+  output_.clear();
+  if (output_.capacity() > kept_bytes) release(output_);
 }
 
-void Conversation::take_output_part(Bytes& into) {
-  if (parts_.empty()) taken_ += output_.size();
-  Bytes& part = parts_.empty() ? output_ : parts_.front();
-  if (into.empty())
-    std::swap(into, part);
-  else
-    into.append(part);
-  if (!parts_.empty()) {
-    parts_.erase(parts_.begin());
-    return;
-  }
-  output_.clear();
+void Conversation::take_output(Bytes& into, Splices& splices) {
+  if (!into.empty()) return take_output(into);
+  taken_ += output_.size();
+  std::swap(into, output_);
+  std::swap(splices, splices_);
   if (output_.capacity() > kept_bytes) release(output_);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/splices.hpp"
 #include "gateway/channel.hpp"
 
 namespace starling::gateway {
@@ -49,10 +50,9 @@ class Conversation : protected Receiver {
 
   /// Appends the output to `into`. It counts as unread until wrote().
   void take_output(Bytes& into);
-  /// Does the same with the next part of the output. A large value is a part of its own, and is moved if `into` is
-  /// empty.
-  void take_output_part(Bytes& into);
-  bool has_output() const { return !output_.empty() || !parts_.empty(); }
+  /// Does the same, but if `into` is empty, large values are moved to its `splices`.
+  void take_output(Bytes& into, Splices& splices);
+  bool has_output() const { return !output_.empty(); }
   void wrote(std::size_t bytes);
   std::size_t unread_bytes() const { return output_.size() + taken_; }
   /// Returns whether the connection closes after its output. Later results are dropped.
@@ -90,8 +90,8 @@ class Conversation : protected Receiver {
   bool closing_ = false;
 
  private:
-  std::vector<Bytes> parts_;  ///< precede `output_`
-  std::size_t taken_{};       ///< unwritten bytes outside `output_`
+  Splices splices_;      ///< of `output_`
+  std::size_t taken_{};  ///< unwritten bytes outside `output_`
 };
 
 }  // namespace starling::gateway

@@ -77,7 +77,7 @@ struct PutAnswer {
   causal::Dot dot;                ///< zero if an earlier attempt took effect and this one is not written
   std::uint32_t siblings{};       ///< live ones, after the put
   causal::VersionVector context;  ///< of the result, filled
-  Bytes object;                   ///< the result, filled and encoded: what the other replicas merge
+  Slice object;                   ///< the result, filled and encoded: what the other replicas merge
   std::vector<KeptHint> hints;    ///< one for each of `hinted`
   bool dropped{};                 ///< it repeats a replaced write, so `object` lacks `dot`
   causal::Dot record{};           ///< of the retry record, if one was added
@@ -87,14 +87,14 @@ struct PutAnswer {
 };
 /// May come before the answer to a put, with the same ticket: the put is written, and its sync is under way.
 struct UnsyncedPut {
-  Bytes object;  ///< as in the answer
+  Slice object;  ///< as in the answer
 };
 
 /// Joins another replica's state into ours. Durable when answered. `malformed` for bytes that are no object.
 struct Merge {
   PartitionId partition;
   ring::Key key;
-  Bytes object;  ///< filled and encoded
+  Slice object;  ///< filled and encoded
   bool looks_for_strays{};
   /// Where the join is empty, this state stands: the sender has dropped a duplicate write, or returns a lost row.
   bool authoritative{};

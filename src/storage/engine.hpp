@@ -16,6 +16,7 @@
 #include "storage/disk_reads.hpp"
 #include "storage/erasure_commands.hpp"
 #include "storage/merkle_tree.hpp"
+#include "storage/row.hpp"
 #include "storage/row_summary.hpp"
 
 namespace starling::storage {
@@ -146,8 +147,9 @@ class Engine {
   /// The caller has read before it writes, and says what it found: an engine need not look again.
   virtual Result<> insert(const ring::Key& key, BytesView row) = 0;  ///< there is none yet
   virtual Result<> update(const ring::Key& key, BytesView row) = 0;  ///< there is one
-  /// Acts as update() if the row `exists`, else as insert(). `row` encodes `object`, so the engine need not parse it.
-  virtual Result<> write_row(const ring::Key& key, BytesView row, const causal::Object& /*object*/, bool exists) {
+  /// Acts as update() if the row `exists`, else as insert(). An engine can encode the row right where it stores it.
+  virtual Result<> write_row(const ring::Key& key, const causal::Object& stripped, bool exists) {
+    const Bytes row = encode_row(key.token, stripped);
     return exists ? update(key, row) : insert(key, row);
   }
   struct NewRow {

@@ -19,13 +19,14 @@ Error damaged(Token token) {
 
 Bytes encode_row(Token token, const causal::Object& stripped) {
   Bytes row;
-  encode_row_into(row, token, stripped);
+  append_row(row, token, stripped);
   return row;
 }
 
-void encode_row_into(Bytes& row, Token token, const causal::Object& stripped) {
-  causal::encode_compact_into(row, stripped);
-  seal(row, token.value);
+void append_row(Bytes& to, Token token, const causal::Object& stripped) {
+  const std::size_t from = to.size();
+  causal::append_compact(to, stripped);
+  seal(to, token.value, from);
 }
 
 Result<BytesView> open_row(Token token, BytesView row) {

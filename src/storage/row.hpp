@@ -9,8 +9,7 @@ namespace starling::storage {
 
 /// How an object stands on the disk: its compact encoding, sealed with its key's token.
 Bytes encode_row(Token token, const causal::Object& stripped);
-/// Replaces the contents of `row`, and reuses its memory.
-void encode_row_into(Bytes& row, Token token, const causal::Object& stripped);
+void append_row(Bytes& to, Token token, const causal::Object& stripped);
 
 /// That encoding, a view into `row`. `unavailable`, naming the key, for a row that is damaged: of all rows only this
 /// one is lost.

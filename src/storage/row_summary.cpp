@@ -38,7 +38,7 @@ RowSummary summary_of(Token token, BytesView row) {
     causal::Sibling sibling = causal::read_sibling(in, value);
     if (in.failed()) break;
     if (causal::is_touch(sibling))
-      sibling.value = value;
+      sibling.value = Bytes(value);
     else if (count == 1)
       return summary_of_single(sibling);
     object.siblings.push_back(std::move(sibling));

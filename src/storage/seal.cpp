@@ -20,8 +20,8 @@ Checksum checksum_of(BytesView bytes, std::uint64_t place) {
 
 }  // namespace
 
-void seal(Bytes& bytes, std::uint64_t place) {
-  const Checksum checksum = checksum_of(bytes, place);
+void seal(Bytes& bytes, std::uint64_t place, std::size_t from) {
+  const Checksum checksum = checksum_of(BytesView(bytes).substr(from), place);
   bytes.append(checksum.data(), checksum.size());
 }
 

@@ -351,8 +351,7 @@ Result<> Shard::keep(const Place& place, const causal::Object& stripped) {
     new_rows_[partition].push_back({&key, encode_row(key.token, stripped)});
     return {};
   }
-  encode_row_into(row_, key.token, stripped);
-  return engine_->write_row(key, row_, stripped, exists);
+  return engine_->write_row(key, stripped, exists);
 }
 
 Result<> Shard::strip_and_keep(const Place& place, causal::Object& filled) {

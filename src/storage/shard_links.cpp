@@ -248,7 +248,7 @@ Shard::Outcome<Answer> Shard::execute(const DeleteAbsent& remove) {
     auto& written = std::get<PutAnswer>(**outcome);
     answer.required.add(written.dot);
     if (!written.item.empty()) answer.items.push_back(std::move(written.item));
-    answer.rows.push_back({std::move(put.key), std::move(written.object)});
+    answer.rows.push_back({std::move(put.key), std::move(written.object).take()});
   }
   return answer;
 }

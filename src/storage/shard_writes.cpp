@@ -171,7 +171,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
   PutAnswer answer{.dot = outcome.dot,
                    .siblings = live_siblings(outcome.filled, outcome.dot, put.now),
                    .context = outcome.filled.context,
-                   .object = causal::encode_compact(outcome.filled),
+                   .object = Slice::share(causal::encode_compact(outcome.filled)),
                    .dropped = outcome.filled.find(outcome.dot) == nullptr,
                    .record = outcome.record,
                    .complete = !unread_.contains(put.partition),
@@ -190,7 +190,7 @@ Shard::Outcome<Answer> Shard::execute(Put& put) {
 
 Shard::Outcome<Answer> Shard::execute(Merge& merge) {
   if (auto may = may_be_used(merge.partition); !may) return Result<Answer>(std::unexpected(std::move(may.error())));
-  auto incoming = causal::decode_filled_object(merge.object, &baselines_);
+  auto incoming = causal::decode_filled_object(merge.object, &baselines_, &merge.object);
   if (!incoming) return Result<Answer>(std::unexpected(std::move(incoming.error())));
   if (incoming->siblings.size() == 1) incoming->siblings.front().flags |= merge.flags;
   const Incoming plain = merge.looks_for_strays ? Incoming::hinted : Incoming::one;

@@ -65,9 +65,9 @@ Connection::Connection(const Driver& driver, ConnectionOwner& owner, const wire:
   socket_->serve(*this);
 }
 
-std::size_t Connection::append_frame(const wire::Message& message, Bytes& out, wire::Version version) {
+std::size_t Connection::append_frame(const wire::Message& message, Bytes& out) {
   const std::size_t at = wire::begin_frame(out);
-  wire::encode(message, out, version);
+  wire::encode(message, out);
   wire::finish_frame(out, at);
   return out.size() - at;
 }
@@ -82,7 +82,14 @@ std::optional<std::size_t> Connection::send(const wire::Message& message) {
 }
 
 std::size_t Connection::write(const wire::Message& message) {
-  const std::size_t bytes = append_frame(message, socket_->output(), version_);
+  Bytes& output = socket_->output();
+  const std::size_t at = wire::begin_frame(output);
+  std::size_t gap = 0;
+  const Slice* object = wire::encode_around_shared(message, output, version_, gap);
+  const std::size_t spliced = object != nullptr ? object->size() : 0;
+  wire::finish_frame(output, at, spliced);
+  const std::size_t bytes = output.size() - at + spliced;
+  if (object != nullptr) socket_->splice(gap, *object);
   sent_ += static_cast<std::int64_t>(bytes);
   socket_->touch();
   return bytes;
@@ -232,7 +239,7 @@ void Connection::on_bytes(BytesView bytes) {
 void Connection::on_frame(BytesView body, Instant now) {
   waiting_since_ = now;
   received_ = true;
-  auto message = wire::decode_message(body, version_);
+  auto message = wire::decode_message(body, version_, &reader_.collected());
   if (!message) return refuse(message.error());
   if (const auto* ping = std::get_if<wire::StreamPing>(&*message); ping != nullptr && on_ping(*ping)) return;
   if (const auto* ack = std::get_if<wire::StreamAck>(&*message); ack != nullptr && on_ack(*ack)) return;

@@ -63,8 +63,7 @@ class Connection final {
   /// Sends frames queued with append_frame().
   void send_frames(BytesView frames);
   /// Encodes a frame and returns its size.
-  static std::size_t append_frame(const wire::Message& message, Bytes& out,
-                                  wire::Version version = wire::newest_version);
+  static std::size_t append_frame(const wire::Message& message, Bytes& out);
   /// Closes the sending side. An established connection keeps receiving.
   void close();
   /// Asks the peer to stop using this established connection. Nothing may be sent on it afterwards.

@@ -8,6 +8,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "base/slice.hpp"
 #include "transport/packet_loss.hpp"
 
 namespace starling::transport {
@@ -24,6 +25,8 @@ class Socket {
   /// Returns the send buffer. Call touch() after appending.
   virtual Bytes& output() = 0;
   virtual void touch() = 0;
+  /// Inserts `value` into the send buffer, behind all earlier ones. A real socket sends it from its own memory.
+  virtual void splice(std::size_t at, const Slice& value) { output().insert(at, value); }
   /// Returns the bytes still buffered locally.
   virtual std::size_t unsent() const = 0;
   /// Returns the bytes buffered or sent without acknowledgement.

@@ -6,6 +6,7 @@
 
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "base/slice.hpp"
 #include "base/time.hpp"
 #include "wire/atomic_operation.hpp"
 #include "wire/request.hpp"
@@ -86,7 +87,7 @@ struct AtomicAccept {
   Epoch epoch;
   Bytes key;
   std::uint64_t round{};
-  Bytes object{};                         ///< the proposer's row with the proposal, filled and encoded
+  Slice object{};                         ///< the proposer's row with the proposal, filled and encoded
   std::vector<AtomicReceipt> receipts{};  ///< about to leave the row, so the acceptor caches them
   bool may_use_reserve{};                 ///< as in storage::Merge
   bool reused{};  ///< the ballot had no prepare of its own: this proposal follows another of the same ballot

@@ -26,14 +26,38 @@ template <class T>
   append_written(out, [&](auto to) { return write(to, value, version); });
 }
 
+/// Returns how many of the appended bytes precede those of the message's object.
+template <class T>
+std::size_t append_without_object(const T& message, Bytes& out, Version version) {
+  std::size_t gap = 0;
+  append_written(out, [&]<class To>(To to) {
+    const char* start = nullptr;
+    if constexpr (std::same_as<To, Cursor>) start = to.at;
+    const auto write_field = [&]<class Field>(const Field& field) {
+      if constexpr (!std::same_as<Field, Slice>) {
+        to = write(to, field, version);
+      } else {
+        to = to.bin_head(field.size());
+        if constexpr (std::same_as<To, Cursor>) gap = static_cast<std::size_t>(to.at - start);
+      }
+    };
+    const auto values = fields(message);
+    to = to.array(1 + count_fields(values, version)).natural(kind(Type<T>{}).number);
+    std::apply([&](const auto&... field) { (write_field(field), ...); }, values);
+    return to;
+  });
+  return gap;
+}
+
 template <class T>
 [[gnu::cold, gnu::noinline]] void set_invalid(Result<T>& value, BytesView bytes, const char* what) {
   value = fail(ErrorCode::malformed, fmt::format("{} bytes are not a valid {}", bytes.size(), what));
 }
 
 template <class T>
-[[gnu::flatten]] Result<T> decode(BytesView bytes, const char* what, Version version) {
+[[gnu::flatten]] Result<T> decode(BytesView bytes, const char* what, Version version, const Slice* source = nullptr) {
   FieldReader reader(bytes, version);
+  reader.source = source;
   Result<T> value;
   read(reader, *value);
   if (!reader.finished()) set_invalid(value, bytes, what);
@@ -65,6 +89,10 @@ Bytes address_bytes(const Address& address) {
   bytes.resize_and_overwrite(found.size(), [found](char* data, std::size_t) { return found.copy(data, found.size()); });
 }
 
+void read(FieldReader& reader, Slice& slice) {
+  slice = reader.source != nullptr ? reader.source->part(reader.bytes()) : Bytes(reader.bytes());
+}
+
 void read(FieldReader& reader, Address& address) {
   const BytesView bytes = reader.bytes();
   address = {};
@@ -78,8 +106,20 @@ void read(FieldReader& reader, Address& address) {
 }
 
 void encode(const Message& message, Bytes& out, Version version) { append(message, out, version); }
-Result<Message> decode_message(BytesView bytes, Version version) {
-  return decode<Message>(bytes, "message between nodes", version);
+const Slice* encode_around_shared(const Message& message, Bytes& out, Version version, std::size_t& gap) {
+  const auto try_kind = [&](const auto* one) -> const Slice* {
+    if (one == nullptr || !one->object.is_shared()) return nullptr;
+    gap = out.size();
+    gap += append_without_object(*one, out, version);
+    return &one->object;
+  };
+  const Slice* object = try_kind(std::get_if<MergeRequest>(&message));
+  if (object == nullptr) object = try_kind(std::get_if<AtomicAccept>(&message));
+  if (object == nullptr) encode(message, out, version);
+  return object;
+}
+Result<Message> decode_message(BytesView bytes, Version version, const Slice* source) {
+  return decode<Message>(bytes, "message between nodes", version, source);
 }
 bool is_known(const Message& message, Version version) { return version >= message_kinds[message.index()].since; }
 Bytes encode_again(BytesView newest, Version version) {

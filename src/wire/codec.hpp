@@ -10,7 +10,10 @@ namespace starling::wire {
 /// this kind of message. Decoding takes bytes from any sender: `malformed` for wrong numbers, types, lengths, ranges,
 /// or trailing bytes; never more memory than the bytes themselves justify.
 void encode(const Message& message, Bytes& out, Version version = newest_version);  ///< appends
-Result<Message> decode_message(BytesView bytes, Version version = newest_version);
+/// Acts as encode(), but leaves out the bytes of a shared object. Returns that object, and sets `gap` to its position.
+const Slice* encode_around_shared(const Message& message, Bytes& out, Version version, std::size_t& gap);
+/// If `bytes` lie in a shared `source`, a large object refers to that.
+Result<Message> decode_message(BytesView bytes, Version version = newest_version, const Slice* source = nullptr);
 /// Whether a node that speaks `version` knows this kind of message.
 bool is_known(const Message& message, Version version);
 /// An encoded message of ours, once more for an older node.

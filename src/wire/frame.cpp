@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/ensure.hpp"
-#include "base/release.hpp"
 #include "format/msgpack_cursor.hpp"
 #include "format/msgpack_head.hpp"
 #include "wire/stranger.hpp"
@@ -16,8 +15,6 @@ namespace starling::wire {
 namespace {
 
 constexpr std::size_t length_bytes = 4;
-/// A buffer that once held a large frame is given back; below, it is kept for the next frames.
-constexpr std::size_t kept_bytes = 256 * 1024;
 /// Bytes reserved per byte received, so that a frame's length alone claims no memory.
 constexpr std::size_t reserve_factor = 8;
 
@@ -34,40 +31,46 @@ std::size_t begin_frame(Bytes& out) {
   return out.size() - length_bytes;
 }
 
-void finish_frame(Bytes& out, std::size_t at) {
-  const std::size_t length = out.size() - at - length_bytes;
+void finish_frame(Bytes& out, std::size_t at, std::size_t spliced) {
+  const std::size_t length = out.size() - at - length_bytes + spliced;
   ensure(length > 0 && length <= frame_max, "a frame of 0 or too many bytes");
   (void)Cursor{out.data() + at}.big_endian(static_cast<std::uint32_t>(length));
 }
 
 void FrameReader::feed(BytesView bytes) {
-  if (at_ == buffer_.size()) {
-    if (buffer_.capacity() > kept_bytes) release(buffer_);
-    buffer_.clear();
-    at_ = 0;
-  } else if (at_ > buffer_.size() / 2) {
-    // Moves each byte a bounded number of times, however small the pieces are.
-    buffer_.erase(0, at_);
-    at_ = 0;
+  if (bytes.empty()) return;
+  ensure(input_.empty(), "a reader takes the frames of some bytes before it gets more");
+  input_ = bytes;
+}
+
+bool FrameReader::collect(std::size_t size) {
+  const BytesView piece = input_.substr(0, size - std::min(size, partial_.size()));
+  const std::size_t needed = partial_.size() + piece.size();
+  // Growing early moves few bytes.
+  if (needed > partial_.capacity()) {
+    Bytes larger;  // reserve() on the old buffer would at least double it
+    larger.reserve(std::min(size, reserve_factor * needed));
+    partial_ = std::move(larger.append(partial_));
   }
-  buffer_.append(bytes);
+  partial_.append(piece);
+  input_.remove_prefix(piece.size());
+  return partial_.size() >= size;
 }
 
 Result<std::optional<BytesView>> FrameReader::next() {
-  const BytesView waiting(buffer_.data() + at_, buffered());
-  if (waiting.size() < length_bytes) return std::nullopt;
-  const auto length = detail::load_big_endian<std::uint32_t>(waiting.data());
-  if (length == 0 || length > limit_) return std::unexpected(no_frame(waiting, length, limit_));
-  if (waiting.size() - length_bytes < length) {
-    // Growing early moves few bytes. The frame's last piece may bring the start of the next one.
-    if (length > kept_bytes) {
-      buffer_.erase(0, std::exchange(at_, 0));  // or growing would copy the frames before it
-      buffer_.reserve(std::min(length + kept_bytes, reserve_factor * buffer_.size()));
-    }
-    return std::nullopt;
+  if (!collected_.empty()) collected_.clear();
+  if (buffered() == 0) return std::nullopt;
+  if ((!partial_.empty() || input_.size() < length_bytes) && !collect(length_bytes)) return std::nullopt;
+  const BytesView start = partial_.empty() ? input_ : BytesView(partial_);
+  const auto length = detail::load_big_endian<std::uint32_t>(start.data());
+  if (length == 0 || length > limit_) return std::unexpected(no_frame(start, length, limit_));
+  if (partial_.empty() && input_.size() - length_bytes >= length) {
+    input_.remove_prefix(length_bytes + length);
+    return start.substr(length_bytes, length);
   }
-  at_ += length_bytes + length;
-  return BytesView(waiting.data() + length_bytes, length);
+  if (!collect(length_bytes + length)) return std::nullopt;
+  collected_ = Slice::share(std::exchange(partial_, {}));
+  return BytesView(collected_).substr(length_bytes);
 }
 
 }  // namespace starling::wire

@@ -7,6 +7,7 @@
 #include "base/bytes.hpp"
 #include "base/error.hpp"
 #include "base/ids.hpp"
+#include "base/slice.hpp"
 #include "wire/version.hpp"
 
 namespace starling::wire {
@@ -41,24 +42,32 @@ Result<Version> agree(const Hello& ours, const Hello& theirs);
 
 /// Starts a frame in `out` and returns where; finish_frame() writes the length once the body is there.
 std::size_t begin_frame(Bytes& out);
-void finish_frame(Bytes& out, std::size_t at);
+/// The body has `spliced` further bytes, which are not in `out`.
+void finish_frame(Bytes& out, std::size_t at, std::size_t spliced = 0);
 
-/// Cuts a stream into frames. Keeps at most one partial frame.
+/// Cuts a stream into frames. Copies only a frame that arrives in several pieces.
 class FrameReader {
  public:
   explicit FrameReader(std::uint32_t first_frame_max = hello_frame_max) : limit_(first_frame_max) {}
   /// After the hello.
   void raise_limit(std::uint32_t frame_bytes_max) { limit_ = frame_bytes_max; }
 
+  /// The bytes must stay valid until next() has returned no frame, and only then may further ones follow.
   void feed(BytesView bytes);
   /// The next whole body, valid until the next call of any member; nothing yet; or `malformed`
   /// for a length of 0 or over the limit (close the connection).
   Result<std::optional<BytesView>> next();
-  std::size_t buffered() const { return buffer_.size() - at_; }
+  /// Returns the slice in which the last body lies, if that has arrived in pieces. Else an empty one.
+  const Slice& collected() const { return collected_; }
+  std::size_t buffered() const { return partial_.size() + input_.size(); }
 
  private:
-  Bytes buffer_;
-  std::size_t at_{};
+  /// Moves input to `partial_` until that has `size` bytes. Returns whether it has.
+  bool collect(std::size_t size);
+
+  BytesView input_;
+  Bytes partial_;  ///< precedes `input_`
+  Slice collected_;
   std::uint32_t limit_;
 };
 

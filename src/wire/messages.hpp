@@ -12,6 +12,7 @@
 #include "base/hash.hpp"
 #include "base/ids.hpp"
 #include "base/quorum_level.hpp"
+#include "base/slice.hpp"
 #include "base/time.hpp"
 #include "storage/write_memory.hpp"
 #include "wire/atomic_messages.hpp"
@@ -70,7 +71,7 @@ struct MergeRequest {
   Epoch epoch;
   PartitionId partition;
   Bytes key;
-  Bytes object;
+  Slice object;
   Duration ttl{};
   bool background{};     ///< no client waits for it
   bool authoritative{};  ///< as in storage::Merge

@@ -25,10 +25,12 @@ struct FieldReader : Reader {
   const causal::Baselines* baselines{};    ///< for the dots in messages of links and the feed
   bool drops_baselines{};
   bool lacks_baseline{};
+  const Slice* source{};  ///< in which the bytes may lie; large objects then refer to it
 };
 
 [[gnu::noinline]] void read(FieldReader& reader, Address& address);
 [[gnu::noinline]] void read(FieldReader& reader, Bytes& bytes);
+[[gnu::noinline]] void read(FieldReader& reader, Slice& slice);
 
 inline void read(FieldReader& reader, bool& value) { value = reader.boolean(); }
 template <std::unsigned_integral Uint>

@@ -23,6 +23,7 @@ struct [[nodiscard]] SizeBound {
   SizeBound array(std::uint32_t) const { return head(); }
   SizeBound bin(BytesView value) const { return head().raw(value); }
   SizeBound str_head(std::size_t) const { return head(); }
+  SizeBound bin_head(std::size_t) const { return head(); }
   SizeBound raw(BytesView value) const { return {bytes + value.size()}; }
   SizeBound head() const { return {bytes + Cursor::head_bytes_max}; }
 };
@@ -62,8 +63,8 @@ template <class To>
 To write(To to, Duration duration, Version) {
   return to.natural(duration.count() < 0 ? 0 : static_cast<std::uint64_t>(duration.count()));
 }
-inline SizeBound write(SizeBound to, const Bytes& bytes, Version) { return to.bin(bytes); }
-[[gnu::noinline, gnu::flatten]] inline Cursor write(Cursor to, const Bytes& bytes, Version) { return to.bin(bytes); }
+inline SizeBound write(SizeBound to, BytesView bytes, Version) { return to.bin(bytes); }
+[[gnu::noinline, gnu::flatten]] inline Cursor write(Cursor to, BytesView bytes, Version) { return to.bin(bytes); }
 template <class To>
 To write(To to, const Secret& secret, Version) {
   return to.bin({reinterpret_cast<const char*>(secret.data()), secret.size()});

@@ -145,7 +145,8 @@ std::set<std::string> values_for(Store<Disk>& store, NodeId target) {
     CHECK(hint.partition == not_ours);
     const auto object = causal::decode_filled_object(hint.object);
     REQUIRE(object.has_value());
-    for (const auto& sibling : object->siblings) values.insert(std::string(hint.key.key()) + "=" + sibling.value);
+    for (const auto& sibling : object->siblings)
+      values.insert(std::string(hint.key.key()) + "=" + Bytes(sibling.value));
   }
   return values;
 }

@@ -30,7 +30,7 @@ struct Stored {
       commands.emplace_back(put_of(i, "a value of some length, so that pages fill"));
     for (const auto& answer : machine.run(std::move(commands))) {
       REQUIRE(answer);
-      objects.push_back(std::get<PutAnswer>(*answer).object);
+      objects.emplace_back(std::get<PutAnswer>(*answer).object);
     }
     REQUIRE(machine.engine().maintain(Engine::Pace::idle));
     REQUIRE(mark_clean_stop(machine.engine()));

@@ -119,7 +119,7 @@ Commands hinted_puts(Machine& machine) {
   commands.emplace_back(KeepHint{NodeId{6}, partition_of(key), key});
   for (Command& command : merges(60, 66, 41)) {
     auto& [partition, of, object, looks_for_strays, authoritative, reserve, flags] = std::get<Merge>(command);
-    commands.emplace_back(KeepPayload{NodeId{6}, partition, std::move(of), std::move(object)});
+    commands.emplace_back(KeepPayload{NodeId{6}, partition, std::move(of), std::move(object).take()});
   }
   return commands;
 }

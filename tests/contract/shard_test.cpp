@@ -260,7 +260,8 @@ FOR_EACH_DISK("a part of an object is joined where the parts before it are, and 
   CHECK(theirs.get("k").siblings.empty());
   for (const Merge& merge : {first, second, third}) CHECK(theirs.run(merge).has_value());
   CHECK(theirs.get("k") == ours.get("k"));
-  CHECK(code_of(theirs.run(KeepPayload{NodeId{77}, PartitionId{6}, named("k"), third.object})) == ErrorCode::malformed);
+  CHECK(code_of(theirs.run(KeepPayload{NodeId{77}, PartitionId{6}, named("k"), Bytes(third.object)})) ==
+        ErrorCode::malformed);
 }
 
 FOR_EACH_DISK("a repeated request finds its own write, even where siblings are too many") {

@@ -78,7 +78,7 @@ class Store {
   }
   std::vector<std::string> values(BytesView name) {
     std::vector<std::string> values;
-    for (const auto& sibling : get(name).siblings) values.push_back(sibling.value);
+    for (const auto& sibling : get(name).siblings) values.emplace_back(sibling.value);
     std::ranges::sort(values);
     return values;
   }

@@ -111,7 +111,7 @@ Inputs compressed_seeds() {
   for (int i = 0; i < 100; ++i) text += "item " + std::to_string(i * i);
   causal::Sibling sibling{.dot = {ActorId{7}, 1}, .value = text};
   causal::compress_value(sibling);
-  return {text, sibling.value, causal::encode(causal::put({}, {}, sibling)),
+  return {text, Bytes(sibling.value), causal::encode(causal::put({}, {}, sibling)),
           compress(Bytes(compressible_bytes_max, 'x')).value()};
 }
 

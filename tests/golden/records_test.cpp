@@ -148,10 +148,11 @@ golden::Lines all_records() {
       {"partition_going", storage::encode_going(PartitionId{1})},
       {"trees", storage::encode(trees)},
       {"lost_ranges", storage::encode_ranges({range})},
-      {"atomic_register", atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {.others = {{{5, 6, "2"}}}}, {}, 1}).value},
+      {"atomic_register",
+       atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {.others = {{{5, 6, "2"}}}}, {}, 1}).value.take()},
       {"atomic_register_2",
        atomic::to_sibling({{Epoch{3}, 9}, 7, "v", 0, {{{{1, 2, "r", 3, 4, 5}}, 6}, {{{5, 6, "2"}}, 7}}, {{"w", 8}}})
-           .value},
+           .value.take()},
       {"ring_with_incarnation", ring::encode(ring_with_incarnation())},
       {"ring_with_atomic_items", ring::encode(ring_with_atomic_items())},
       {"ring_with_slices", ring::encode(ring_with_slices())},

@@ -29,7 +29,7 @@ struct Server {
 
 std::vector<Bytes> values(const Object& object) {
   std::vector<Bytes> values;
-  for (const Sibling& sibling : object.siblings) values.push_back(sibling.value);
+  for (const Sibling& sibling : object.siblings) values.emplace_back(sibling.value);
   return values;
 }
 

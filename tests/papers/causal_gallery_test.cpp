@@ -36,7 +36,7 @@ struct Replica {
 std::vector<Bytes> values_of(const Object& object) {
   std::vector<Bytes> values;
   for (const Sibling& sibling : object.siblings)
-    if (!sibling.tombstone) values.push_back(sibling.value);
+    if (!sibling.tombstone) values.emplace_back(sibling.value);
   std::ranges::sort(values);
   return values;
 }

@@ -222,7 +222,7 @@ TEST_CASE("deleting everything leaves no row") {
     for (const HostIndex other : {scene.owners[1], scene.owners[2]})
       scene.world.host(other).misses = [](const wire::Message& message) {
         const auto* merge = std::get_if<wire::MergeRequest>(&message);
-        return merge != nullptr && merge->object.contains("lost");
+        return merge != nullptr && BytesView(merge->object).contains("lost");
       };
     const ring::Key other_key = ring::Key::make("", "other").value();
     scene.world.ask(first, port::PutRequest{.key = other_key, .value = "lost", .w = one_replica});

@@ -62,7 +62,7 @@ TEST_CASE("restores: a context keeps a replaced write that the replicas receive 
   for (const HostIndex host : {0, 1})
     source.host(host).misses = [](const wire::Message& message) {
       const auto* merge = std::get_if<wire::MergeRequest>(&message);
-      return merge != nullptr && merge->object.contains("replaced");
+      return merge != nullptr && BytesView(merge->object).contains("replaced");
     };
   source.ask(2, port::PutRequest{.key = last, .value = "replaced", .w = {QuorumLevel::Kind::one}});
   const auto late = std::get<storage::GetAnswer>(source.host(2).disk().look(storage::Get{{}, last}).value()).object;

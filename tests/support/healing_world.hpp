@@ -177,7 +177,7 @@ class HealingWorld : public port::Peers {
                                     .key = key_of(key),
                                     .context = before.context,
                                     .sibling = {.tombstone = tombstone, .value = tombstone ? "" : "value"}}))
-        .object;
+        .object.take();
   }
   void merge(NodeId id, int key, const Bytes& object) {
     run(id, storage::Merge{ring.partition_of(key_of(key).token), key_of(key), object});

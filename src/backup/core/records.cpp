@@ -65,7 +65,7 @@ void compress_atomic(Record& record) {
 std::vector<ShownValue> shown_values(const causal::Object& state, WallTime now, bool latest) {
   std::vector<ShownValue> values;
   for (const auto& [index, deadline] : causal::visible(state, now.unix_ms, latest))
-    values.push_back({state.siblings[index].value, deadline});
+    values.push_back({Bytes(state.siblings[index].value), deadline});
   std::ranges::sort(values);
   return values;
 }

@@ -25,9 +25,6 @@ constexpr std::size_t request_bytes_max = value_bytes_max + 1024 * 1024;
 /// Marks a tag that is the number of a batch. Any other tag is a msgid.
 constexpr std::uint64_t batch_tag = std::uint64_t{1} << 63;
 
-/// From this size on, copying a value into the output costs more than two further writes to the socket.
-constexpr std::size_t spliced_bytes_min = 512 * 1024;
-
 /// Starts a response; the error and the result follow. Returns where `omitted` was left out, if it was.
 template <class PackOutcome>
 std::optional<std::size_t> append_response(Bytes& out, std::uint64_t msgid, PackOutcome pack_both,
@@ -44,7 +41,8 @@ std::optional<std::size_t> append_response(Bytes& out, std::uint64_t msgid, Pack
 /// Returns the first value of a read if it is worth sending from its own buffer, or null.
 Bytes* value_to_splice(Outcome& outcome) {
   auto* read = std::get_if<port::GetReply>(&outcome);
-  const bool is_large = read != nullptr && !read->values.empty() && read->values.front().size() >= spliced_bytes_min;
+  const bool is_large =
+      read != nullptr && !read->values.empty() && read->values.front().size() >= Slice::shared_bytes_min;
   return is_large ? &read->values.front() : nullptr;
 }
 

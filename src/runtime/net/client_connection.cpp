@@ -195,8 +195,8 @@ void ClientConnection::after_change() {
   }
 }
 
-void ClientConnection::before_write(Bytes& output) {
-  if (conversation_->has_output()) conversation_->take_output_part(output);
+void ClientConnection::before_write(Bytes& output, Splices& splices) {
+  if (conversation_->has_output()) conversation_->take_output(output, splices);
 }
 
 void ClientConnection::on_taken(std::size_t bytes) {

@@ -72,7 +72,7 @@ class ClientConnection final : private StreamOwner {
   void on_bytes(BytesView bytes) override;
   bool on_end() override;
   bool outlives_peer() const override { return conversation_->outlives_client(); }
-  void before_write(Bytes& output) override;
+  void before_write(Bytes& output, Splices& splices) override;
   void on_taken(std::size_t bytes) override;
   void on_broken(std::string_view why) override;
   std::optional<security::TlsContext> tls_context() override;

@@ -23,6 +23,7 @@ class PeerSocket final : public transport::Socket, private StreamOwner {
   void serve(transport::Connection& connection) override { connection_ = &connection; }
   Bytes& output() override { return stream_->output(); }
   void touch() override { stream_->touch(); }
+  void splice(std::size_t at, const Slice& value) override { stream_->splices().add(at, value); }
   std::size_t unsent() const override { return stream_->unsent(); }
   std::size_t unacknowledged() const override { return stream_->unacknowledged(); }
   transport::Packets packets() const override { return stream_->packets(); }

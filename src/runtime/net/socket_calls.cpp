@@ -2,7 +2,6 @@
 
 #include <liburing.h>
 #include <sched.h>
-#include <sys/socket.h>
 
 #include <cerrno>
 
@@ -16,8 +15,12 @@ constexpr int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
 
 void make_alone(SocketCall& call) {
   do {
-    call.result = call.kind == SocketCall::Kind::write ? send(call.socket, call.data, call.size, flags)
-                                                       : recv(call.socket, call.data, call.size, flags);
+    if (call.pieces != nullptr)
+      call.result = sendmsg(call.socket, call.pieces, flags);
+    else if (call.kind == SocketCall::Kind::write)
+      call.result = send(call.socket, call.data, call.size, flags);
+    else
+      call.result = recv(call.socket, call.data, call.size, flags);
   } while (call.result < 0 && errno == EINTR);
   if (call.result < 0) call.result = -errno;
 }
@@ -56,7 +59,9 @@ void SocketCalls::make(std::span<SocketCall> calls) {
   io_uring* ring = &ring_->of_kernel;
   for (SocketCall& call : calls) {
     io_uring_sqe* entry = io_uring_get_sqe(ring);
-    if (call.kind == SocketCall::Kind::write)
+    if (call.pieces != nullptr)
+      io_uring_prep_sendmsg(entry, call.socket, call.pieces, flags);
+    else if (call.kind == SocketCall::Kind::write)
       io_uring_prep_send(entry, call.socket, call.data, call.size, flags);
     else
       io_uring_prep_recv(entry, call.socket, call.data, call.size, flags);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/socket.h>
+
 #include <cstddef>
 #include <memory>
 #include <span>
@@ -14,6 +16,7 @@ struct SocketCall {
   char* data;
   std::size_t size;
   std::ptrdiff_t result = 0;  ///< a byte count, or a negative errno
+  const msghdr* pieces{};     ///< if set, a write sends these instead of `data`
 };
 
 /// Batches socket calls through io_uring, falling back to one system call each.

@@ -5,8 +5,10 @@
 #include <sys/ioctl.h>
 
 #include <algorithm>
+#include <climits>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "base/release.hpp"
 #include "runtime/net/packets.hpp"
@@ -22,12 +24,29 @@ constexpr unsigned keepalive_s = 15;
 
 Stream* stream_of(const uv_handle_t* handle) { return static_cast<Stream*>(handle->data); }
 
+/// Returns the pieces of an output, without its first `skipped` bytes.
+std::vector<uv_buf_t> pieces_of(BytesView output, const Splices& splices, std::size_t skipped) {
+  std::vector<uv_buf_t> pieces;
+  splices.for_each_piece(output, [&](BytesView piece) {
+    const std::size_t from = std::min(skipped, piece.size());
+    skipped -= from;
+    if (from < piece.size()) pieces.push_back({const_cast<char*>(piece.data()) + from, piece.size() - from});
+  });
+  return pieces;
+}
+
 }  // namespace
+
+struct Stream::Pieces {
+  std::vector<uv_buf_t> buffers;
+  msghdr message{};
+};
 
 /// A write that the kernel did not take at once; it owns its bytes, since it may outlive the stream.
 struct Stream::Waiting {
   uv_write_t request{};
   Bytes bytes;
+  Splices splices;
   std::size_t taken{};  ///< of them, by the first attempt
 };
 
@@ -192,6 +211,12 @@ bool Stream::wants(SocketCall::Kind kind) {
 
 SocketCall Stream::call(SocketCall::Kind kind, std::span<char> room) {
   if (tls_ && tls() == nullptr) room = room.first(std::min(room.size(), StreamTls::handshake_piece_bytes));
+  if (kind == SocketCall::Kind::write && !tls_ && !splices_.empty()) {
+    pieces_ = std::make_unique<Pieces>(pieces_of(output_, splices_, 0));
+    pieces_->message.msg_iov = reinterpret_cast<iovec*>(pieces_->buffers.data());  // libuv documents this cast
+    pieces_->message.msg_iovlen = std::min<std::size_t>(pieces_->buffers.size(), IOV_MAX);
+    return {.kind = kind, .socket = socket_, .data = nullptr, .size = 0, .pieces = &pieces_->message};
+  }
   const std::span<char> bytes = kind == SocketCall::Kind::write ? std::span(wire()) : room;
   return {.kind = kind, .socket = socket_, .data = bytes.data(), .size = bytes.size()};
 }
@@ -212,21 +237,25 @@ void Stream::close_when_sent() {
 bool Stream::has_output() {
   dirty_ = false;
   if (!open_ || waiting_bytes() > 0) return false;  // on_waited() comes back to it
-  owner_.before_write(output_);
-  if (tls_ && tls_->encrypt(output_, closing_) && output_.capacity() > owner_.kept_output_bytes()) release(output_);
+  owner_.before_write(output_, splices_);
+  if (tls_ && tls_->encrypt(output_, splices_, closing_) && output_.capacity() > owner_.kept_output_bytes())
+    release(output_);
   if (!wire().empty()) return true;
   if (closing_) say_goodbye();
   return false;
 }
 
 void Stream::on_written(std::ptrdiff_t result) {
+  pieces_.reset();
   const bool failed = result < 0 && result != UV_EAGAIN;
   if (failed && !owner_.outlives_peer()) return broke(describe(static_cast<int>(result)));
-  const auto taken = failed ? wire().size() : static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
   Bytes& written = wire();
-  if (!owner_.is_peer()) queue_.count_client_bytes(written.size());
-  if (taken < written.size()) return wait_for_socket(taken);
+  const std::size_t size = tls_ ? written.size() : output_bytes();
+  const auto taken = failed ? size : static_cast<std::size_t>(std::max<std::ptrdiff_t>(result, 0));
+  if (!owner_.is_peer()) queue_.count_client_bytes(size);
+  if (taken < size) return wait_for_socket(taken);
   written.clear();
+  if (!tls_ && !splices_.empty()) splices_.clear();
   if (written.capacity() > owner_.kept_output_bytes()) release(written);
   owner_.on_taken(plaintext_taken(taken));
   if (!closing_ || dirty_) return;  // the owner may just have made its last output
@@ -252,14 +281,16 @@ void Stream::wait_for_socket(std::size_t taken) {
   auto waiting = std::make_unique<Waiting>();
   waiting->taken = taken;
   waiting->bytes.swap(wire());
+  if (!tls_) std::swap(waiting->splices, splices_);
   waiting->request.data = waiting.get();
-  const uv_buf_t buffer =
-      uv_buf_init(waiting->bytes.data() + taken, static_cast<unsigned>(waiting->bytes.size() - taken));
-  const int error = uv_write(&waiting->request, tcp_.as_stream(), &buffer, 1, [](uv_write_t* request, int status) {
+  const std::vector<uv_buf_t> pieces = pieces_of(waiting->bytes, waiting->splices, taken);
+  const auto on_done = [](uv_write_t* request, int status) {
     std::unique_ptr<Waiting> owned(static_cast<Waiting*>(request->data));
     Stream* self = stream_of(reinterpret_cast<uv_handle_t*>(request->handle));
-    if (self != nullptr) self->on_waited(status, owned->bytes.size() - owned->taken);
-  });
+    if (self != nullptr) self->on_waited(status, owned->bytes.size() + owned->splices.bytes() - owned->taken);
+  };
+  const int error =
+      uv_write(&waiting->request, tcp_.as_stream(), pieces.data(), static_cast<unsigned>(pieces.size()), on_done);
   if (error != 0) return broke(describe(error));
   (void)waiting.release();  // the callback owns it
   last_waiting_bytes_ = waiting_bytes();
@@ -270,7 +301,7 @@ void Stream::wait_for_socket(std::size_t taken) {
 std::size_t Stream::unacknowledged() const {
   int in_kernel = 0;
   if (ioctl(socket_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
-  if (tls_) return output_.size() + tls_->unacknowledged(waiting_bytes() + static_cast<std::size_t>(in_kernel));
+  if (tls_) return output_bytes() + tls_->unacknowledged(waiting_bytes() + static_cast<std::size_t>(in_kernel));
   return unsent() + static_cast<std::size_t>(in_kernel);
 }
 

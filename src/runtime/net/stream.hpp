@@ -10,12 +10,13 @@
 #include "base/address.hpp"
 #include "base/bytes.hpp"
 #include "base/error.hpp"
+#include "base/splices.hpp"
 #include "base/time.hpp"
-#include "transport/packet_loss.hpp"
 #include "runtime/loop/handle.hpp"
 #include "runtime/loop/loop.hpp"
 #include "runtime/net/stream_queue.hpp"
 #include "runtime/net/stream_tls.hpp"
+#include "transport/packet_loss.hpp"
 
 namespace starling::runtime {
 
@@ -37,7 +38,7 @@ class StreamOwner {
   /// Valid during the call only: the buffer is shared by every stream of the loop. Loop::lately() is when they came.
   virtual void on_bytes(BytesView bytes) = 0;
   /// The stream is about to write: the last moment to put something into its output.
-  virtual void before_write(Bytes&) {}
+  virtual void before_write(Bytes&, Splices&) {}
   /// The kernel has taken so many bytes.
   virtual void on_taken(std::size_t) {}
   /// So much of its output buffer the stream keeps from one write to the next. Most connections are idle.
@@ -77,11 +78,13 @@ class Stream {
   void resume();
 
   Bytes& output() { return output_; }
+  /// The values that belong into output(), which must not be empty then.
+  Splices& splices() { return splices_; }
   void touch();
   /// Not at the end of the turn: for a stream that will be gone by then.
   void write_now() { queue_.write(this); }
   /// Bytes that the other side has not taken.
-  std::size_t unsent() const { return output_.size() + (tls_ ? tls_->unsent(waiting_bytes()) : waiting_bytes()); }
+  std::size_t unsent() const { return output_bytes() + (tls_ ? tls_->unsent(waiting_bytes()) : waiting_bytes()); }
   /// Those, and what the kernel has sent without hearing that it arrived.
   std::size_t unacknowledged() const;
   transport::Packets packets() const;
@@ -101,12 +104,14 @@ class Stream {
   friend class StreamQueue;
   friend class HandshakePacer;
   struct Waiting;
+  struct Pieces;
 
   /// Whether the queue is to make a call of this kind; then which, with room for what is read; and what became of it.
   bool wants(SocketCall::Kind kind);
   SocketCall call(SocketCall::Kind kind, std::span<char> room);
   void called(const SocketCall& call);
-  bool may_gather() const { return output_.size() < owner_.gathered_bytes(); }
+  std::size_t output_bytes() const { return output_.size() + splices_.bytes(); }
+  bool may_gather() const { return output_bytes() < owner_.gathered_bytes(); }
 
   void configure();
   Result<> start_reading();
@@ -134,6 +139,8 @@ class Stream {
   StreamOwner& owner_;
   Handle<uv_tcp_t> tcp_;
   Bytes output_;
+  Splices splices_;
+  std::unique_ptr<Pieces> pieces_;  ///< of a write with splices, while it is made
   std::unique_ptr<StreamTls> tls_;
   bool* destroyed_ = nullptr;  ///< set by the destructor, for a caller that makes several calls of the owner
   std::size_t last_waiting_bytes_ = 0;

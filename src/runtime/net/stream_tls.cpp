@@ -30,18 +30,21 @@ void StreamTls::receive(BytesView bytes, Bytes& plaintext) {
   established_ = established_ || session_->established() || !plaintext.empty();
 }
 
-bool StreamTls::encrypt(Bytes& plaintext, bool closing) {
+bool StreamTls::encrypt(Bytes& plaintext, Splices& splices, bool closing) {
   if (!established_ || error_) return false;
   if (plaintext.empty()) {
     if (closing && !std::exchange(closed_, true)) session_->close(ciphertext_);
     return true;
   }
   // After close_notify, output is lost like that of a plain stream after its shutdown.
-  if (!closed_)
-    if (auto sent = session_->send(plaintext, ciphertext_); !sent) error_ = std::move(sent.error());
-  unsent_ += plaintext.size();
-  unacknowledged_ += plaintext.size();
+  splices.for_each_piece(plaintext, [this](BytesView piece) {
+    if (!closed_ && !error_)
+      if (auto sent = session_->send(piece, ciphertext_); !sent) error_ = std::move(sent.error());
+    unsent_ += piece.size();
+    unacknowledged_ += piece.size();
+  });
   plaintext.clear();
+  splices.clear();
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/bytes.hpp"
+#include "base/splices.hpp"
 #include "security/tls.hpp"
 
 namespace starling::runtime {
@@ -31,9 +32,9 @@ class StreamTls {
 
   /// Appends to `plaintext` and ciphertext(). A failure sets error().
   void receive(BytesView bytes, Bytes& plaintext);
-  /// Moves `plaintext` to ciphertext(), or appends close_notify if there is none and `closing`. Returns false, and does
-  /// nothing, before the handshake is complete.
-  bool encrypt(Bytes& plaintext, bool closing);
+  /// Moves `plaintext` with its splices to ciphertext(), or appends close_notify if there is none and `closing`.
+  /// Returns false, and does nothing, before the handshake is complete.
+  bool encrypt(Bytes& plaintext, Splices& splices, bool closing);
   /// Returns the bytes to write. The stream removes what it has written or handed to libuv.
   Bytes& ciphertext() { return ciphertext_; }
 

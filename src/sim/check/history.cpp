@@ -93,7 +93,7 @@ void History::record_value(Op& read, const Bytes& value) const {
 void History::record_values(Op& read, const causal::Object& state) const {
   const causal::Object shown = causal::without_attempts(state);
   for (const causal::Sibling& sibling : shown.siblings)
-    if (causal::is_value(sibling)) record_value(read, sibling.value);
+    if (causal::is_value(sibling)) record_value(read, Bytes(sibling.value));
   read.repeats = false;
 }
 

@@ -14,7 +14,8 @@ namespace {
 std::string label_of(const causal::Sibling& sibling) {
   if (causal::is_retry_record(sibling)) return "retry";
   if (sibling.tombstone) return "tombstone";
-  return causal::is_touch(sibling) ? "touch" : "#" + sibling.value.substr(0, sibling.value.find(':'));
+  const BytesView value = sibling.value;
+  return causal::is_touch(sibling) ? "touch" : "#" + std::string(value.substr(0, value.find(':')));
 }
 
 }  // namespace

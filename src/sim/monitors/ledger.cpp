@@ -16,7 +16,7 @@ namespace starling::sim {
 namespace {
 
 Bytes original_value(const storage::Put& put) {
-  return causal::is_compressed(put.sibling) ? decompress(put.sibling.value).value_or("") : put.sibling.value;
+  return causal::is_compressed(put.sibling) ? decompress(put.sibling.value).value_or("") : Bytes(put.sibling.value);
 }
 
 }  // namespace

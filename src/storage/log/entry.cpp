@@ -4,6 +4,7 @@
 #include "base/ensure.hpp"
 #include "base/hash.hpp"
 #include "storage/outline.hpp"
+#include "storage/row.hpp"
 
 namespace starling::storage::log {
 
@@ -19,35 +20,48 @@ std::uint64_t lead_of(BytesView entry) {
   return entry.size() | (hash64(entry.substr(lead_bytes)) & 0xffff'ffffULL) << 32;
 }
 
-std::uint64_t outline_checksum_for(const Entry& entry) {
-  if (entry.row.size() <= small_row_bytes || entry.table != rows_table) return 0;
-  const auto outline = outline_of(entry.id.token, entry.key, entry.row);
+std::uint64_t outline_checksum_for(const Entry& entry, BytesView row) {
+  if (row.size() <= small_row_bytes || entry.table != rows_table) return 0;
+  const auto outline = outline_of(entry.id.token, entry.key, row);
   return outline ? checksum_of_outline(*outline) : 0;
+}
+
+bool has_large_row(const Entry& entry, const causal::Object* object) {
+  std::size_t bytes = entry.row.size();
+  if (object != nullptr)
+    for (const causal::Sibling& sibling : object->siblings) bytes += sibling.value.size();
+  return bytes > small_row_bytes && entry.table == rows_table;
 }
 
 }  // namespace
 
 std::uint32_t checksum_of_outline(BytesView outline) { return static_cast<std::uint32_t>(hash64(outline)) | 1U << 31; }
 
-std::uint32_t append_entry(Bytes& to, const Entry& entry) {
+std::size_t append_entry(Bytes& to, const Entry& entry, const causal::Object* object) {
   const bool has_target = entry.table.kind == TableId::Kind::hints;
-  const std::uint64_t ordinal = entry.id.ordinal | outline_checksum_for(entry) << 32;
   const std::size_t ordinal_at = lead_bytes + 1 + (has_target ? sizeof(NodeId) : 0) + sizeof(Token);
-  const std::size_t size =
-      ordinal_at + varint_size(ordinal) + varint_size(entry.key.size()) + entry.key.size() + entry.row.size();
-  ensure(size <= 0xffff'ffffULL, "an entry is smaller than 4 GiB");
-  resize_for_overwrite(to, to.size() + size);
+  const std::size_t fixed_bytes = ordinal_at + varint_size(entry.key.size()) + entry.key.size();
+  // The ordinal's size depends on the row that follows it. After a wrong guess, which is rare, the row is moved.
+  const std::size_t begin = to.size();
+  const std::size_t guess = fixed_bytes + varint_size(has_large_row(entry, object) ? UINT64_MAX : entry.id.ordinal);
+  resize_for_overwrite(to, begin + guess);
+  if (object != nullptr)
+    append_row(to, entry.id.token, *object);
+  else
+    to.append(entry.row);
+  const std::uint64_t ordinal = entry.id.ordinal | outline_checksum_for(entry, BytesView(to).substr(begin + guess))
+                                                       << 32;
+  if (const std::size_t head = fixed_bytes + varint_size(ordinal); head != guess) to.replace(begin, guess, head, '\0');
+  ensure(to.size() - begin <= 0xffff'ffffULL, "an entry is smaller than 4 GiB");
 
-  char* const start = to.data() + to.size() - size;
+  char* const start = to.data() + begin;
   start[lead_bytes] = static_cast<char>(static_cast<std::uint8_t>(entry.table.kind) | (entry.erased ? erased_bit : 0));
   if (has_target) store_fixed64(start + lead_bytes + 1, entry.table.target.value);
   store_fixed64(start + ordinal_at - sizeof(Token), entry.id.token.value);
-  char* at = store_varint(start + ordinal_at, ordinal);
-  at = store_varint(at, entry.key.size());
-  at += entry.key.copy(at, entry.key.size());
-  entry.row.copy(at, entry.row.size());
-  store_fixed64(start, lead_of({start, size}));
-  return static_cast<std::uint32_t>(size);
+  char* const key = store_varint(store_varint(start + ordinal_at, ordinal), entry.key.size());
+  entry.key.copy(key, entry.key.size());
+  store_fixed64(start, lead_of({start, to.size() - begin}));
+  return static_cast<std::size_t>(key - to.data());
 }
 
 std::size_t entry_size(BytesView bytes) { return ByteReader(bytes).fixed64() & 0xffff'ffffULL; }

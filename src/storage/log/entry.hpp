@@ -6,6 +6,7 @@
 
 #include "base/bytes.hpp"
 #include "base/ids.hpp"
+#include "causal/object.hpp"
 #include "format/reserved_bucket.hpp"
 #include "storage/log/place.hpp"
 
@@ -39,8 +40,9 @@ struct Entry {
   bool is_item() const { return table == rows_table && ring::is_item(ring::classify(key)); }
 };
 
-/// Adds the entry to `to`; returns its size.
-std::uint32_t append_entry(Bytes& to, const Entry& entry);
+/// Adds the entry to `to`, and returns the position of its key there. An `object` is encoded in place of the entry's
+/// row.
+std::size_t append_entry(Bytes& to, const Entry& entry, const causal::Object* object = nullptr);
 
 /// Returns the size of the entry at the start of `bytes`, or 0.
 std::size_t entry_size(BytesView bytes);

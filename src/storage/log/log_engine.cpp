@@ -197,8 +197,8 @@ Result<> LogEngine::insert(const ring::Key& key, BytesView row) { return state_-
 
 Result<> LogEngine::update(const ring::Key& key, BytesView row) { return state_->store->update(rows, key, row); }
 
-Result<> LogEngine::write_row(const ring::Key& key, BytesView row, const causal::Object& object, bool exists) {
-  return exists ? state_->store->update(rows, key, row, &object) : state_->store->insert(rows, key, row, &object);
+Result<> LogEngine::write_row(const ring::Key& key, const causal::Object& stripped, bool exists) {
+  return exists ? state_->store->update(rows, key, {}, &stripped) : state_->store->insert(rows, key, {}, &stripped);
 }
 
 Result<> LogEngine::insert_all(std::span<const NewRow> new_rows) {

@@ -44,7 +44,7 @@ class LogEngine final : public Engine {
                                                    const OutlineTest& suffices) override;
   Result<> insert(const ring::Key& key, BytesView row) override;
   Result<> update(const ring::Key& key, BytesView row) override;
-  Result<> write_row(const ring::Key& key, BytesView row, const causal::Object& object, bool exists) override;
+  Result<> write_row(const ring::Key& key, const causal::Object& stripped, bool exists) override;
   Result<> insert_all(std::span<const NewRow> rows) override;
   Result<> erase(const ring::Key& key) override;
   Result<> erase_range(Token first, Token last) override;

@@ -212,14 +212,18 @@ Result<bool> Store::erase(TableId table, const ring::Key& key) {
 
 Result<> Store::write(const Entry& entry, const causal::Object* object) {
   ensure(in_transaction_, "a change outside of a transaction");
-  if (frame_.size() + entry.key.size() + entry.row.size() > frame_bytes_max)
+  const std::size_t begin = frame_.size();
+  const std::size_t key_at = append_entry(frame_, entry, object);
+  if (frame_.size() > frame_bytes_max) {
+    frame_.resize(begin);
     return fail(ErrorCode::disk_full, "so much does not fit into one transaction");
+  }
   Place place = frame_place();
-  place.offset += static_cast<std::uint32_t>(frame_.size());
-  place.size = append_entry(frame_, entry);
+  place.offset += static_cast<std::uint32_t>(begin);
+  place.size = static_cast<std::uint32_t>(frame_.size() - begin);
   const ring::KeyKind kind = ring::classify(entry.table == rows_table ? entry.key : BytesView());
   if (kind == ring::KeyKind::chunk) chunks_.push_back(place);
-  const BytesView key(frame_.data() + frame_.size() - entry.row.size() - entry.key.size(), entry.key.size());
+  const BytesView key(frame_.data() + key_at, entry.key.size());
   set(entry.table, entry.id, entry.erased ? Place{} : place, labels_.label_of(entry, object),
       ring::is_item(kind) ? key : BytesView());
   return {};

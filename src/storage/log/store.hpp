@@ -27,7 +27,7 @@ class Store {
   /// Makes all commits durable.
   Result<> sync() { return log_->sync(); }
 
-  /// Adds a key that the table does not have. `object` is the decoded row, if the caller has it.
+  /// Adds a key that the table does not have. Here and below, an `object` is encoded in place of the row.
   Result<> insert(TableId table, const ring::Key& key, BytesView row, const causal::Object* object = nullptr);
   /// Replaces the row of an existing key.
   Result<> update(TableId table, const ring::Key& key, BytesView row, const causal::Object* object = nullptr);

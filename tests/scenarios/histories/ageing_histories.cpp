@@ -27,7 +27,7 @@ std::vector<Violation> replica_below_the_baseline() {
   const HostIndex lagging = scene.owners[2];
   scene.world.host(lagging).misses = [&](const wire::Message& message) {
     const auto* merge = std::get_if<wire::MergeRequest>(&message);
-    const bool brings_it = merge != nullptr && merge->object.contains("missed");
+    const bool brings_it = merge != nullptr && BytesView(merge->object).contains("missed");
     return brings_it || std::holds_alternative<wire::PullReply>(message);
   };
   scene.write(scene.owners[0], {.value = "missed"});
@@ -54,7 +54,7 @@ std::vector<Violation> replaced_write_comes_late() {
   const HostIndex first = scene.owners[0], lagging = scene.owners[2];
   scene.world.host(lagging).misses = [&](const wire::Message& message) {
     const auto* merge = std::get_if<wire::MergeRequest>(&message);
-    return merge != nullptr && merge->object.contains("replaced");
+    return merge != nullptr && BytesView(merge->object).contains("replaced");
   };
   scene.write(first, {.value = "replaced"});
   const causal::Object late = scene.row(first);

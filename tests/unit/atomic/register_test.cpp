@@ -25,8 +25,9 @@ TEST_CASE("a register is decoded whole or not at all") {
   }
   causal::Object row{.siblings = {to_sibling(state)}};
   CHECK(top_of(row).value() == state);
-  for (Bytes& bytes = row.siblings[0].value; !bytes.empty();) {
+  for (Bytes bytes(row.siblings[0].value); !bytes.empty();) {
     bytes.pop_back();
+    row.siblings[0].value = bytes;
     CHECK_FALSE(top_of(row));
   }
 }

@@ -47,7 +47,7 @@ TEST_CASE("decompression is bounded, and never yields other bytes") {
 
 TEST_CASE("a retry is recognised whether or not its attempts were compressed") {
   causal::Sibling plain{.request = 5, .value = Bytes(500, 'x')};
-  causal::Sibling same = compressed_sibling(1, plain.value);
+  causal::Sibling same = compressed_sibling(1, Bytes(plain.value));
   const causal::Sibling other = compressed_sibling(2, Bytes(500, 'y'));
   CHECK((causal::is_retry_of(plain, same) && causal::are_duplicates(same, plain)));
   CHECK(!(causal::is_retry_of(plain, other) || causal::are_duplicates(same, other)));

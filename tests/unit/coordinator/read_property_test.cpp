@@ -32,7 +32,7 @@ std::array<causal::Object, 3> random_states(Random& random) {
 std::vector<Bytes> live_values(const causal::Object& state) {
   std::vector<Bytes> values;
   for (const auto& one : state.siblings)
-    if (!one.tombstone) values.push_back(one.value);
+    if (!one.tombstone) values.emplace_back(one.value);
   return values;
 }
 

@@ -256,8 +256,13 @@ TEST_CASE("a large value leaves from its own buffer, in order with the answers a
   client.session.reply(client.asked[1].id, std::move(reply));
   client.session.reply(client.asked[2].id, get_reply("after"));
   const std::size_t unread = client.session.unread_bytes();
-  Bytes head, value, rest;
-  for (Bytes* part : {&head, &value, &rest}) client.session.take_output_part(*part);
+  Bytes output;
+  Splices splices;
+  client.session.take_output(output, splices);
+  std::vector<BytesView> pieces;
+  splices.for_each_piece(output, [&](BytesView piece) { pieces.push_back(piece); });
+  REQUIRE(pieces.size() == 3);
+  const BytesView head = pieces[0], value = pieces[1], rest = pieces[2];
   CHECK(head.contains("before"));
   CHECK(head.ends_with(BytesView("\xc6\x00\x09\x27\xc0", 5)));  // a bin of that size
   CHECK(static_cast<const void*>(value.data()) == buffer);

@@ -366,7 +366,7 @@ TEST_CASE("where a part is refused the hint stays, and the next pass begins with
   world.owe(away, 1);
   world.start();
   world.grant(1);
-  const Bytes first = world.merges.at(0).object;
+  const Slice first = world.merges.at(0).object;
   world.acknowledge();
   const auto second = std::exchange(world.merges, {});
   REQUIRE(second.size() == 1);

@@ -61,7 +61,7 @@ TEST_CASE("a leaf of many pages is compared although the pages of both sides end
   for (int i = 0; i < 2500; ++i) {
     const ring::Key key = ring::Key::make_item("", "c", std::to_string(i)).value();
     const PartitionId partition = world.ring.partition_of(key.token);
-    const Bytes object = std::get<storage::PutAnswer>(world.run(a, storage::Put{partition, key})).object;
+    const Slice object = std::get<storage::PutAnswer>(world.run(a, storage::Put{partition, key})).object;
     for (const NodeId id : {b, c}) world.run(id, storage::Merge{partition, key, object});
     if (i % 250 != 0) continue;
     auto& engine = world.at(i % 500 == 0 ? a : b).engine;

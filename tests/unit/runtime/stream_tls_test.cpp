@@ -111,6 +111,33 @@ TEST_CASE("a TLS stream counts plaintext, also while the other side does not rea
   CHECK(reader.received.size() == sent);
 }
 
+TEST_CASE("spliced values arrive in their places, however many there are and however the kernel cuts them") {
+  for (const bool uses_tls : {false, true}) {
+    TlsPort port;
+    std::vector<TlsEnd*> senders;  // several, so that their writes are made together
+    for (int i = 0; i < 2; ++i) senders.push_back(&port.dial(uses_tls ? std::optional(port.client) : std::nullopt));
+    Bytes expected;
+    for (const std::size_t values : {1, 1500, 3, 2000, 1}) {
+      for (std::size_t i = 0; i < values; ++i) {
+        const Slice value = Slice::share(Bytes(values == 1500 ? 10 : 5000 + i, static_cast<char>('a' + i % 26)));
+        expected.append("<").append(value).append(">");
+        for (TlsEnd* sender : senders) {
+          sender->send("<>");
+          sender->stream.splices().add(sender->stream.output().size() - 1, value);
+        }
+      }
+      CHECK(senders[0]->stream.unsent() > 10 * values);
+      uv_run(port.loop.get(), UV_RUN_NOWAIT);
+      port.queue.flush();
+    }
+    for (std::size_t i = 0; i < senders.size(); ++i) {
+      REQUIRE(port.turn_until([&] { return port.accepted[i]->received.size() >= expected.size(); }));
+      CHECK(port.turn_until([&] { return senders[i]->taken == expected.size(); }));
+      CHECK((port.accepted[i]->received == expected));
+    }
+  }
+}
+
 TEST_CASE("a TLS stream that closes delivers its last output first") {
   TlsPort port;
   TlsEnd& sender = port.dial(port.client);

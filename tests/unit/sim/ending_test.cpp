@@ -93,7 +93,8 @@ TEST_CASE_FIXTURE(EndOfKey, "what was refused, and what nobody wrote, must not b
   CHECK(verdict() == "no phantom");
   ending.holdings.clear();
   all_hold({0});
-  for (Holding& holding : ending.holdings) holding.object.siblings[0].value += "?";
+  for (Holding& holding : ending.holdings)
+    holding.object.siblings[0].value = Bytes(holding.object.siblings[0].value) + "?";
   CHECK(verdict() == "no phantom");
 }
 

@@ -115,7 +115,7 @@ std::size_t for_each_history(const std::function<void(const History&)>& check) {
 
 std::vector<Bytes> values_of(const Object& row) {
   std::vector<Bytes> values;
-  for (const causal::Visible& one : visible(row, 0, false)) values.push_back(row.siblings[one.index].value);
+  for (const causal::Visible& one : visible(row, 0, false)) values.emplace_back(row.siblings[one.index].value);
   return values;
 }
 

@@ -34,6 +34,11 @@ inline void randomise(Random& random, Bytes& bytes) {
   bytes.resize(random.chance(1, 20) ? random.below(100'000) : random.below(40));
   for (char& byte : bytes) byte = static_cast<char>(random.next());
 }
+inline void randomise(Random& random, Slice& slice) {
+  Bytes bytes;
+  randomise(random, bytes);
+  slice = Slice::share(std::move(bytes));
+}
 inline void randomise(Random& random, Secret& secret) {
   for (auto& byte : secret) byte = static_cast<std::uint8_t>(random.next());
 }

@@ -35,6 +35,7 @@ class Sampler {
   requires std::is_enum_v<Enum>
   void fill(Enum& value) { value = static_cast<Enum>(1); }
   void fill(Bytes& bytes) { bytes = "b" + std::to_string(++last_); }
+  void fill(Slice& slice) { slice = "b" + std::to_string(++last_); }
   void fill(Secret& secret) { secret.fill(static_cast<std::uint8_t>(++last_)); }
   void fill(causal::Seen& seen) {
     const ActorId actor{++last_};

@@ -26,6 +26,7 @@ KEYS = 5 * BURST
 COLLECTIONS = 12
 REDIS_CONNECTIONS = 12
 HASH_FIELDS = 1000
+MEDIUM_BYTES = 8 << 10  # a burst of larger values would not fit into the sockets of frozen nodes
 TIMEOUT = {"timeout_ms": 4500}
 
 Result = dict[bytes, Any]
@@ -79,9 +80,9 @@ class Sender:
         results = self.call("kv.get", token_of, {n: [key(n), TIMEOUT] for n in keys})
         assert all(result[b"found"] for result in results.values()), "kv.get has not found a key"
 
-    def put(self, keys: range) -> None:
+    def put(self, keys: range, size: int = VALUE_BYTES) -> None:
         results = self.call("kv.put", token_of, {
-            n: [key(n), self.value(), self.write_options() | {"context": self.contexts.get(n)}] for n in keys})
+            n: [key(n), self.value(size), self.write_options() | {"context": self.contexts.get(n)}] for n in keys})
         self.contexts |= {n: result[b"context"] for n, result in results.items()}
 
     def atomic_get(self, keys: range) -> None:
@@ -129,8 +130,8 @@ class Sender:
                                   self.value(), base64.b64encode(self.contexts[n]).decode())
         self.contexts |= {n: base64.b64decode(self.fetches.receive(n)["context"]) for n in keys}
 
-    def value(self) -> bytes:
-        return self.random.randbytes(VALUE_BYTES)
+    def value(self, size: int = VALUE_BYTES) -> bytes:
+        return self.random.randbytes(size)
 
     def write_options(self) -> dict[str, object]:
         return {"request_id": 0xabc << 52 | self.random.getrandbits(52), **TIMEOUT}
@@ -180,4 +181,5 @@ OPERATIONS: dict[str, Callable[[Sender, range], None]] = {
     "HTTP get": Sender.http_get,
     "HTTP put": Sender.http_put,
     "HGET of 1,000 fields": Sender.redis_hget,
+    "put of 8 KiB": functools.partial(Sender.put, size=MEDIUM_BYTES),
 }
