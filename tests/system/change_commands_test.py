@@ -425,7 +425,7 @@ class Commands(unittest.TestCase):
         members = [member(f"n{i}", "127.0.0.1:4701") for i in range(30)]
         node = self.told(cluster_status=status(members, 5, change(arrived=12)))
         out, _ = self.run_on(node, "cluster", "status")
-        self.assertLessEqual(len(out.splitlines()), 40)
+        self.assertLessEqual(len(out.splitlines()), 40, out)
 
     def on_terminal(self, node, *words, says=""):
         """The exit code, and all that is shown."""

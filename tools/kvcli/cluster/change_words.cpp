@@ -92,10 +92,7 @@ void print_newcomers(const api::Status& status) {
     complete += whole ? 1 : 0;
     if (!whole) table.add(row_of(newcomer, status));
   }
-  if (complete < status.change->newcomers.size()) {
-    print_line("");
-    table.print();
-  }
+  if (complete < status.change->newcomers.size()) table.print();
   if (complete > 0)
     print_line(fmt::format("{} of {} receiving nodes have all of their partitions.", complete,
                            status.change->newcomers.size()));
