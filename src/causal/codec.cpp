@@ -1,6 +1,7 @@
 #include "causal/codec.hpp"
 
 #include <algorithm>
+#include <new>
 #include <string>
 #include <utility>
 #include <vector>
@@ -277,8 +278,10 @@ void read_head(ByteReader& in, Sibling& sibling) {
   Dot previous;
   for (Sibling& sibling : object.siblings) {
     read_head(in, sibling);
-    if (const BytesView value = sibling.tombstone ? BytesView() : in.sized_bytes(); !value.empty())
-      sibling.value = source != nullptr ? source->part(value) : Bytes(value);
+    if (!sibling.tombstone) {
+      const BytesView value = in.sized_bytes();
+      ::new (&sibling.value) Slice(source != nullptr ? source->part(value) : Bytes(value));  // it owns nothing yet
+    }
     in.require(std::exchange(previous, sibling.dot) < sibling.dot);
     if (in.failed()) break;
   }
@@ -299,7 +302,7 @@ std::size_t bytes_max(const PartitionState& state, const Baseline* baseline) {
 
 /// Goes on behind `before`.
 template <class T>
-Bytes framed(const T& value, const Baseline* baseline, std::size_t room = 0, Bytes&& before = {}) {
+[[gnu::flatten]] Bytes framed(const T& value, const Baseline* baseline, std::size_t room = 0, Bytes&& before = {}) {
   ByteWriter out(std::move(before), room + 1 + bytes_max(value, baseline));
   out.leave_room(room);
   out.byte(baseline != nullptr ? format_compact : format_version);

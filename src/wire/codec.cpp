@@ -26,10 +26,9 @@ template <class T>
   append_written(out, [&](auto to) { return write(to, value, version); });
 }
 
-/// Returns how many of the appended bytes precede those of the message's object.
 template <class T>
-std::size_t append_without_object(const T& message, Bytes& out, Version version) {
-  std::size_t gap = 0;
+[[gnu::noinline]] const Slice* append_around_object(const T& message, Bytes& out, Version version, std::size_t& gap) {
+  gap = out.size();
   append_written(out, [&]<class To>(To to) {
     const char* start = nullptr;
     if constexpr (std::same_as<To, Cursor>) start = to.at;
@@ -38,7 +37,7 @@ std::size_t append_without_object(const T& message, Bytes& out, Version version)
         to = write(to, field, version);
       } else {
         to = to.bin_head(field.size());
-        if constexpr (std::same_as<To, Cursor>) gap = static_cast<std::size_t>(to.at - start);
+        if constexpr (std::same_as<To, Cursor>) gap += static_cast<std::size_t>(to.at - start);
       }
     };
     const auto values = fields(message);
@@ -46,7 +45,7 @@ std::size_t append_without_object(const T& message, Bytes& out, Version version)
     std::apply([&](const auto&... field) { (write_field(field), ...); }, values);
     return to;
   });
-  return gap;
+  return &message.object;
 }
 
 template <class T>
@@ -89,7 +88,7 @@ Bytes address_bytes(const Address& address) {
   bytes.resize_and_overwrite(found.size(), [found](char* data, std::size_t) { return found.copy(data, found.size()); });
 }
 
-void read(FieldReader& reader, Slice& slice) {
+[[gnu::flatten]] void read(FieldReader& reader, Slice& slice) {
   slice = reader.source != nullptr ? reader.source->part(reader.bytes()) : Bytes(reader.bytes());
 }
 
@@ -107,16 +106,12 @@ void read(FieldReader& reader, Address& address) {
 
 void encode(const Message& message, Bytes& out, Version version) { append(message, out, version); }
 const Slice* encode_around_shared(const Message& message, Bytes& out, Version version, std::size_t& gap) {
-  const auto try_kind = [&](const auto* one) -> const Slice* {
-    if (one == nullptr || !one->object.is_shared()) return nullptr;
-    gap = out.size();
-    gap += append_without_object(*one, out, version);
-    return &one->object;
-  };
-  const Slice* object = try_kind(std::get_if<MergeRequest>(&message));
-  if (object == nullptr) object = try_kind(std::get_if<AtomicAccept>(&message));
-  if (object == nullptr) encode(message, out, version);
-  return object;
+  if (const auto* merge = std::get_if<MergeRequest>(&message); merge != nullptr && merge->object.is_shared())
+    return append_around_object(*merge, out, version, gap);
+  if (const auto* accept = std::get_if<AtomicAccept>(&message); accept != nullptr && accept->object.is_shared())
+    return append_around_object(*accept, out, version, gap);
+  append(message, out, version);
+  return nullptr;
 }
 Result<Message> decode_message(BytesView bytes, Version version, const Slice* source) {
   return decode<Message>(bytes, "message between nodes", version, source);

@@ -18,7 +18,7 @@ constexpr std::size_t length_bytes = 4;
 /// Bytes reserved per byte received, so that a frame's length alone claims no memory.
 constexpr std::size_t reserve_factor = 8;
 
-Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
+[[gnu::cold]] Error no_frame(BytesView first_bytes, std::uint32_t length, std::uint32_t limit) {
   const BytesView words = words_at_peer_port(recognise(first_bytes));
   if (!words.empty()) return {ErrorCode::malformed, std::string(words)};
   return {ErrorCode::malformed, fmt::format("a frame of {} bytes; from 1 to {} are allowed here", length, limit)};
@@ -58,15 +58,16 @@ bool FrameReader::collect(std::size_t size) {
 }
 
 Result<std::optional<BytesView>> FrameReader::next() {
-  if (!collected_.empty()) collected_.clear();
-  if (buffered() == 0) return std::nullopt;
-  if ((!partial_.empty() || input_.size() < length_bytes) && !collect(length_bytes)) return std::nullopt;
-  const BytesView start = partial_.empty() ? input_ : BytesView(partial_);
+  if (!collected_.empty()) [[unlikely]]
+    collected_.clear();
+  const bool is_in_input = partial_.empty() && input_.size() >= length_bytes;
+  if (!is_in_input && (buffered() == 0 || !collect(length_bytes))) return std::nullopt;
+  const BytesView start = is_in_input ? input_ : BytesView(partial_);
   const auto length = detail::load_big_endian<std::uint32_t>(start.data());
   if (length == 0 || length > limit_) return std::unexpected(no_frame(start, length, limit_));
-  if (partial_.empty() && input_.size() - length_bytes >= length) {
+  if (is_in_input && input_.size() - length_bytes >= length) {
     input_.remove_prefix(length_bytes + length);
-    return start.substr(length_bytes, length);
+    return BytesView(start.data() + length_bytes, length);
   }
   if (!collect(length_bytes + length)) return std::nullopt;
   collected_ = Slice::share(std::exchange(partial_, {}));

@@ -21,7 +21,7 @@ std::uint64_t lead_of(BytesView entry) {
 }
 
 std::uint64_t outline_checksum_for(const Entry& entry, BytesView row) {
-  if (row.size() <= small_row_bytes || entry.table != rows_table) return 0;
+  if (entry.table != rows_table) return 0;
   const auto outline = outline_of(entry.id.token, entry.key, row);
   return outline ? checksum_of_outline(*outline) : 0;
 }
@@ -49,8 +49,9 @@ std::size_t append_entry(Bytes& to, const Entry& entry, const causal::Object* ob
     append_row(to, entry.id.token, *object);
   else
     to.append(entry.row);
-  const std::uint64_t ordinal = entry.id.ordinal | outline_checksum_for(entry, BytesView(to).substr(begin + guess))
-                                                       << 32;
+  const BytesView row(to.data() + begin + guess, to.size() - begin - guess);
+  const std::uint64_t ordinal =
+      entry.id.ordinal | (row.size() > small_row_bytes ? outline_checksum_for(entry, row) << 32 : 0);
   if (const std::size_t head = fixed_bytes + varint_size(ordinal); head != guess) to.replace(begin, guess, head, '\0');
   ensure(to.size() - begin <= 0xffff'ffffULL, "an entry is smaller than 4 GiB");
 
