@@ -131,7 +131,7 @@ export class Dispatch<Reply> {
   async #attempt(): Promise<Reply | undefined> {
     const { fetch, nodes, onRetry } = this.cluster;
     const { method = "GET", path, query, newId, waitsUntil = 0, isScan, affinity, check } = this.request;
-    if (this.limit.signal?.aborted) return undefined;
+    if (this.limit.signal?.aborted || performance.now() >= this.limit.deadline) return undefined;
     if (this.#error) onRetry?.({ method, url: this.#tried.at(-1)?.url + path, error: this.#error });
     this.#id ??= newId?.();
     const node = nodes.choose(this.#tried, affinity);

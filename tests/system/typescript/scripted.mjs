@@ -26,6 +26,13 @@ test("an aborted write is in doubt only if it was sent", async (t) => {
   await rejects(db.put("k", "v", { signal: stop.signal }), { name: "Refused", code: "ABORTED" });
 });
 
+test("a write whose time runs out before it is sent is refused, and not in doubt", async (t) => {
+  const db = new Client(await play(t, () => ({ siblings: 1 })));
+  const write = db.put("k", "v", { timeout: 50 });
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100); // blocks the event loop
+  await rejects(write, { name: "Refused", code: "TIMED_OUT" });
+});
+
 test("a proxy's error page leaves a write in doubt, and a range delete is not repeated", async (t) => {
   const address = await serve(t, (_, response) => response.writeHead(502).end("<h1>Bad Gateway</h1>"));
   const db = new Client(address, { onRetry: () => ok(false) });
