@@ -40,7 +40,7 @@ export class Gets {
 
   /** Equal timeouts give the first call the earliest deadline of its group, so the request's holds for all. */
   #groupOf<T>(scope: Scope<T>, { timeout, deadline }: Call, query: Query): Group {
-    const name = JSON.stringify([timeout, query]);
+    const name = JSON.stringify([timeout, scope.place, String(query.r)]);
     const open = this.#groups.get(name);
     if (open && !open.request.isAbandoned) return open;
     const keys = new Map<string, string>();

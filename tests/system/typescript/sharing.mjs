@@ -54,6 +54,10 @@ test("the gets of one turn share a request if their options are equal", async (t
   );
 });
 
+test("a get takes its quorum as a bigint", async () => {
+  equal(await direct.get(keys[0], { r: 2n }), keys[0]);
+});
+
 test("a batch has the results and errors of single calls", async (t) => {
   const { db, sent } = await counted(t);
   const bucket = db.bucket("results", { codec: bytes });
