@@ -202,7 +202,7 @@ Progress PutRequest::on_merged(bool merged, Step& step) {
 /// To the replicas as the ring has them now: that may have changed since the write began.
 void PutRequest::replicate_anew(Step& step) {
   rings_differ_ = false;
-  skipped_ = 0;
+  skipped_ = unknown_joiner_ = 0;
   const Epoch before = version_;
   if (auto chosen = choose_replicas(step); !chosen) return;  // The list has become shorter than W: as before, then.
   forget_acks_of_former_owners(before);
@@ -224,6 +224,8 @@ void PutRequest::replicate(Step& step) {
       retry_soon(step);
     } else if (is_down || object_.size() > wire::object_bytes_max || (skipped_ & Quorum::bit(place)) != 0) {
       set_->acks.no(place);  // what is too large for a message goes by a hint, in parts
+      if (is_down && awaits_joiner(write_.partition, step) && step.view.ring.newcomer(write_.partition) == node)
+        unknown_joiner_ = Quorum::bit(place);
     } else {
       step.out.send(node, wire::MergeRequest{.request = step.request(),
                                              .epoch = version_,

@@ -76,6 +76,7 @@ class PutRequest {
   Slice object_;                       ///< until we have answered
   std::vector<NodeId> hinted_;         ///< they could not be reached when the write began
   std::uint32_t skipped_{};            ///< the places of replicas that lag, and get only a hint
+  std::uint32_t unknown_joiner_{};     ///< the place of one that was left out because gossip had not named it yet
   flow::Reservation reservation_;      ///< at the other replicas, until it is sent
   bool rings_differ_{};                ///< a replica refused because it goes by another ring
   bool sent_{};                        ///< to the other replicas

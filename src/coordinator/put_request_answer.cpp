@@ -41,6 +41,7 @@ void PutRequest::answer_when_decided(Step& step) {
   } else if (acks.won_with(kept_places()) || one_fewer) {
     answer_done(step);
   } else if (acks.lost_with(hopeful_places())) {
+    if (!acks.lost_with(hopeful_places() | unknown_joiner_)) return retry_soon(step);
     leave_in_doubt(requester_,
                    fmt::format("the write is on {} of the {} nodes required; the others failed or are down",
                                holders().size(), acks.needed()),

@@ -90,6 +90,21 @@ TEST_CASE("a write that needs a joiner waits until gossip knows it, and until it
   CHECK(world.answer<port::PutReply>().siblings == 1);
 }
 
+TEST_CASE("a write turns to a joiner that it did not know, once another replica has refused") {
+  World world;
+  world.unknown = stranger;
+  world.ring = moving();
+  world.put("k", "v");
+  world.storage_answers(committed_here());
+  world.reply(third, ack(world, third));
+  world.reply(second, wire::MergeReply{ack(world, second).request, Error{ErrorCode::disk_full, ""}});
+  world.unknown = {};
+  world.messages.clear();
+  world.pass(25ms);
+  world.reply(stranger, ack(world, stranger));
+  CHECK(world.answer<port::PutReply>().siblings == 1);
+}
+
 TEST_CASE("a write whose joiner never appears is refused, not in doubt") {
   World world;
   world.ring = moving();
