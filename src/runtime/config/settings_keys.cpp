@@ -351,8 +351,8 @@ std::vector<Key> healing_keys() {
           "How long a former owner keeps a partition after handing it over."),
       key(
           "large_values.busy_rate", SizeForm{1 << 20}, [](auto& s) -> auto& { return s.large_values.busy_rate_bytes; },
-          "The bytes per second that large values always get, also while the node is busy with small requests. At other "
-          "times they go as fast as they can without delaying those."),
+          "The bytes per second that large values get while the node is busy with small requests; the replicas of a "
+          "chunk share them. At other times large values go as fast as they can without delaying small ones."),
       key(
           "link.suspend_after", DurationForm{5s, year}, [](auto& s) -> auto& { return s.link.suspend_after; },
           "A link or feed consumer that lags by this much is suspended, so that no tombstone waits for it."),
